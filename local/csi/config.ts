@@ -3,7 +3,7 @@ import { type ClusterFolders, nodeFolders } from "../cluster/folders.ts";
 
 /** What the driver is started with. */
 export interface DriverConfig {
-  /** Socket for csi-provisioner and csi-resizer. */
+  /** Socket for csi-provisioner, csi-resizer and csi-snapshotter. */
   controllerSocket: string;
   nodes: readonly NodeConfig[];
 }

@@ -10,7 +10,12 @@ import { checkCapability, formatVolumeId, parseVolumeId, planCapacity, planVolum
 export function controllerHandlers(pool: Pool, turns: OneAtATime): Handler[] {
   return [
     answer(Controller.method.controllerGetCapabilities, () => ({
-      capabilities: [Type.CREATE_DELETE_VOLUME, Type.EXPAND_VOLUME, Type.SINGLE_NODE_MULTI_WRITER].map((type) => ({
+      capabilities: [
+        Type.CREATE_DELETE_VOLUME,
+        Type.CREATE_DELETE_SNAPSHOT,
+        Type.EXPAND_VOLUME,
+        Type.SINGLE_NODE_MULTI_WRITER,
+      ].map((type) => ({
         type: { case: "rpc" as const, value: { type } },
       })),
     })),
@@ -18,14 +23,16 @@ export function controllerHandlers(pool: Pool, turns: OneAtATime): Handler[] {
       turns.run(request.name, async () => {
         const { bytes, ...planned } = planVolume(request, pool.nodes);
         const found = pool.find(planned.name);
-        if (!found) await pool.create(planned, bytes);
+        const contentSource = request.volumeContentSource;
+        const snapshot = contentSource?.snapshot && parseVolumeId(contentSource.snapshot.snapshotId);
+        if (!found) await pool.create(planned, bytes, snapshot);
         const volume = found ?? planned;
         const capacityBytes = pool.bytes(volume);
         if (capacityBytes !== bytes) {
           throw new CsiError("ALREADY_EXISTS", `volume ${volume.name} is there with ${capacityBytes} bytes`);
         }
         const accessibleTopology = [{ segments: { [topologyKey]: volume.node } }];
-        return { volume: { volumeId: formatVolumeId(volume), capacityBytes, accessibleTopology } };
+        return { volume: { volumeId: formatVolumeId(volume), capacityBytes, accessibleTopology, contentSource } };
       }),
     ),
     answer(Controller.method.deleteVolume, async ({ volumeId }) => {

@@ -11,17 +11,26 @@ import { NodeMounts } from "./node-mounts.ts";
 import { OneAtATime } from "./one-at-a-time.ts";
 import { Pool } from "./pool.ts";
 import { serve } from "./serve.ts";
+import { snapshotHandlers } from "./snapshots.ts";
 
 await runMain(async () => {
   const { controllerSocket, nodes } = JSON.parse(readFileSync(process.argv[2] ?? "", "utf8")) as DriverConfig;
   const pool = new Pool(new Map(nodes.map(({ name, volumes }) => [name, volumes])));
   const turns = new OneAtATime();
+  const mountsByNode = new Map<string, NodeMounts>();
+  const mountTurns = new OneAtATime();
   for (const node of nodes) {
-    const handlers = nodeHandlers(node.name, new NodeMounts(node.recordFile), pool, new OneAtATime());
+    const mounts = new NodeMounts(node.recordFile);
+    mountsByNode.set(node.name, mounts);
+    const handlers = nodeHandlers(node.name, mounts, pool, mountTurns);
     await serve(node.socket, [...identityHandlers(), ...handlers]);
     mkdirSync(dirname(node.registrationSocket), { recursive: true });
     // Last: the kubelet asks as soon as it sees it.
     await serve(node.registrationSocket, registrationHandlers(node.socket));
   }
-  await serve(controllerSocket, [...identityHandlers(), ...controllerHandlers(pool, turns)]);
+  await serve(controllerSocket, [
+    ...identityHandlers(),
+    ...controllerHandlers(pool, turns),
+    ...snapshotHandlers(pool, mountsByNode, mountTurns),
+  ]);
 });

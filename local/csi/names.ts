@@ -4,3 +4,5 @@ export const driverName = "loop.csi.cnpg-ts.dev";
 export const topologyKey = `topology.${driverName}/node`;
 /** StorageClass of the driver: volumes of a real size that can grow while they are used. */
 export const expandableStorageClass = "csi-loop";
+/** VolumeSnapshotClass of the driver, and its default one. */
+export const snapshotClass = "csi-loop";

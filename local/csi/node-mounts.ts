@@ -1,6 +1,8 @@
 import { type BigIntStatsFs, readFileSync } from "node:fs";
 import { statfs } from "node:fs/promises";
+import { dirname } from "node:path";
 import { readRecord } from "../cluster/inside/record.ts";
+import { firstMounts, loopDevicesUnder } from "../cluster/loop-devices.ts";
 import { isAlive } from "../process/identity.ts";
 import { enterArguments } from "../process/namespaces.ts";
 import { run } from "../process/run.ts";
@@ -16,7 +18,20 @@ export class NodeMounts {
 
   /** What is mounted there. */
   at(path: string): MountEntry | undefined {
-    return findMount(parseMountTable(readFileSync(`/proc/${this.pid()}/mountinfo`, "utf8")), path);
+    return findMount(parseMountTable(this.mountInfo()), path);
+  }
+
+  /** Does the work while the filesystem in that file is written out and stands still. */
+  async whileFrozen(file: string, work: () => Promise<void>): Promise<void> {
+    const devices = loopDevicesUnder(dirname(file)).flatMap((it) => (it.file === file ? [it.device] : []));
+    const [mount] = firstMounts(this.mountInfo(), devices);
+    if (!mount) return work();
+    await this.command("fsfreeze", ["--freeze", mount.path]);
+    try {
+      await work();
+    } finally {
+      await this.command("fsfreeze", ["--unfreeze", mount.path]);
+    }
   }
 
   /** Runs a program among the node's mounts. */
@@ -32,6 +47,10 @@ export class NodeMounts {
   /** Sizes of a mounted filesystem. */
   statfs(path: string): Promise<BigIntStatsFs> {
     return statfs(`/proc/${this.pid()}/root${path}`, { bigint: true });
+  }
+
+  private mountInfo(): string {
+    return readFileSync(`/proc/${this.pid()}/mountinfo`, "utf8");
   }
 
   private pid(): number {

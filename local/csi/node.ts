@@ -36,8 +36,9 @@ export function nodeHandlers(node: string, mounts: NodeMounts, pool: Pool, turns
         if (mounts.at(stagingTargetPath)) return;
         mkdirSync(stagingTargetPath, { recursive: true });
         // The loop device ends with its last mount, whoever ends that: nothing can be left of it. Freed blocks go back
-        // to the disk that the file is on.
-        await mounts.command("mount", ["-t", "xfs", "-o", "loop,discard", file, stagingTargetPath]);
+        // to the disk that the file is on. Volumes from one snapshot have the same UUID, and may be larger than it was.
+        await mounts.command("mount", ["-t", "xfs", "-o", "loop,discard,nouuid", file, stagingTargetPath]);
+        await mounts.command("xfs_growfs", ["-d", stagingTargetPath]);
       }),
     ),
     answer(Node.method.nodeUnstageVolume, ({ volumeId, stagingTargetPath }) =>

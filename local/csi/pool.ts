@@ -4,7 +4,7 @@ import { run } from "../process/run.ts";
 import { CsiError } from "./csi-error.ts";
 import type { VolumeName } from "./volume.ts";
 
-/** The files that hold the volumes: one folder for each node, one sparse file with a filesystem for each volume. */
+/** The files that hold the volumes: one folder for each node, one sparse file with a filesystem for each volume or snapshot. */
 export class Pool {
   constructor(private readonly folders: ReadonlyMap<string, string>) {}
 
@@ -31,14 +31,18 @@ export class Pool {
     return statSync(this.require(volume), { bigint: true }).size;
   }
 
-  /** Makes a volume with an empty filesystem, as a whole or not at all. */
-  async create(volume: VolumeName, bytes: bigint): Promise<void> {
+  /** Makes a volume with an empty filesystem or with that of `source`, as a whole or not at all. */
+  async create(volume: VolumeName, bytes: bigint, source?: VolumeName): Promise<void> {
+    if (source && this.bytes(source) > bytes) {
+      throw new CsiError("OUT_OF_RANGE", `${source.name} does not fit into ${bytes} bytes`);
+    }
     const file = this.file(volume);
     mkdirSync(join(file, ".."), { recursive: true });
     const temporary = `${file}.new`;
     writeFileSync(temporary, "", { mode: 0o600 });
+    if (source) await run("cp", ["--sparse=always", this.require(source), temporary], { timeoutMs: 300_000 });
     truncateSync(temporary, Number(bytes));
-    await run("mkfs.xfs", ["-q", "-f", "-K", temporary], { timeoutMs: 60_000 });
+    if (!source) await run("mkfs.xfs", ["-q", "-f", "-K", temporary], { timeoutMs: 60_000 });
     renameSync(temporary, file);
   }
 

@@ -61,11 +61,18 @@ export function checkCapability({ accessType, accessMode }: VolumeCapability): s
   }
 }
 
+/** Refuses a name that could not be that of a file in the pool. */
+export function checkName(name: string): void {
+  if (!/^[A-Za-z0-9_-]+$/.test(name)) throw new CsiError("INVALID_ARGUMENT", `${name} can't be a volume's name`);
+}
+
 /** Where and how large a new volume is to be. */
 export function planVolume(request: CreateVolumeRequest, nodes: readonly string[]): VolumeName & { bytes: bigint } {
   const { name } = request;
-  if (!/^[A-Za-z0-9_-]+$/.test(name)) throw new CsiError("INVALID_ARGUMENT", `${name} can't be a volume's name`);
-  if (request.volumeContentSource) throw new CsiError("INVALID_ARGUMENT", "copies of volumes are not served");
+  checkName(name);
+  if (request.volumeContentSource && !request.volumeContentSource.snapshot) {
+    throw new CsiError("INVALID_ARGUMENT", "copies of volumes are not served: take a snapshot first");
+  }
   for (const capability of request.volumeCapabilities) {
     const reason = checkCapability(capability);
     if (reason !== null) throw new CsiError("INVALID_ARGUMENT", reason);

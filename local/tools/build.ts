@@ -1,7 +1,7 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { withFileLock } from "../process/file-lock.ts";
-import { tryRun } from "../process/run.ts";
+import { run, tryRun } from "../process/run.ts";
 import { type Report, reportToStderr, step } from "../terminal/progress.ts";
 import { UserError } from "../terminal/user-error.ts";
 import { cacheKey, cacheRoot } from "./cache.ts";
@@ -11,6 +11,11 @@ import { allTools, buildArguments, type GoTool, type GoToolName } from "./catalo
 export function toolPath(name: GoToolName): string {
   const tool = find(name);
   return join(moduleCache(tool.module), tool.name);
+}
+
+/** Absolute path of the YAML file with the custom resource definitions that a built program serves. */
+export function definitionsPath(name: GoToolName): string {
+  return `${toolPath(name)}.yaml`;
 }
 
 /** Builds the programs that the cache does not hold yet; several clones may call it at once. */
@@ -38,6 +43,12 @@ async function build(tool: GoTool, report: Report): Promise<void> {
     if (code !== 0) {
       const words = stderr.trim().split("\n").slice(-5).join("\n");
       throw new UserError(`Building ${tool.name} failed; is the Go module proxy reachable? Go says: ${words}`);
+    }
+    // Before the program, whose being there says that all is done.
+    if (tool.definitions) {
+      const source = (await run("go", ["list", "-m", "-f", "{{.Dir}}", tool.definitions.module], options)).trim();
+      const texts = tool.definitions.files.map((file) => readFileSync(join(source, file), "utf8"));
+      writeFileSync(join(folder, `${tool.name}.yaml`), texts.join("\n---\n"));
     }
     renameSync(temporary, join(folder, tool.name));
   });

@@ -7,6 +7,8 @@ export interface GoTool {
   tags?: string;
   /** Values set at link time. */
   variables?: Record<string, string>;
+  /** Custom resource definitions that it serves: files in a Go module that it is built with. */
+  definitions?: { module: string; files: readonly string[] };
   /** How long a build takes on two cores with cold caches, for the progress line. */
   about: string;
 }
@@ -32,6 +34,8 @@ function containerd(name: string, about: string): GoTool {
     about,
   };
 }
+
+const snapshotter = "github.com/kubernetes-csi/external-snapshotter";
 
 /** Every program of the local Kubernetes, in the order in which they are built. */
 export const goTools = [
@@ -64,6 +68,19 @@ export const goTools = [
     name: "csi-resizer",
     module: "csi",
     package: "github.com/kubernetes-csi/external-resizer/v2/cmd/csi-resizer",
+    about: "about 10 s",
+  },
+  { name: "csi-snapshotter", module: "csi", package: `${snapshotter}/v8/cmd/csi-snapshotter`, about: "about 10 s" },
+  {
+    name: "snapshot-controller",
+    module: "csi",
+    package: `${snapshotter}/v8/cmd/snapshot-controller`,
+    definitions: {
+      module: `${snapshotter}/client/v8`,
+      files: ["volumesnapshotclasses", "volumesnapshotcontents", "volumesnapshots"].map(
+        (plural) => `config/crd/snapshot.storage.k8s.io_${plural}.yaml`,
+      ),
+    },
     about: "about 10 s",
   },
 ] as const satisfies readonly GoTool[];

@@ -5,7 +5,7 @@ import { certificatePaths } from "../../control-plane/certificates.ts";
 import { isApiServerReady } from "../../control-plane/ready.ts";
 import { run, tryRun } from "../../process/run.ts";
 import { waitFor } from "../../process/wait.ts";
-import { toolPath } from "../../tools/build.ts";
+import { definitionsPath, toolPath } from "../../tools/build.ts";
 import { type NodeAddresses, network } from "../addresses.ts";
 import { componentKubeconfig } from "../certificates.ts";
 import { controllerManagerArguments, schedulerArguments } from "../config/control-plane.ts";
@@ -56,6 +56,13 @@ export async function startControllers(
 ): Promise<void> {
   const files = certificatePaths(folders.pki);
   const controllerManager = componentKubeconfig(folders, "kube-controller-manager");
+  const snapshotKinds = ["-f", definitionsPath("snapshot-controller")];
+  await kubectl(folders, ["apply", "--server-side", "--force-conflicts", ...snapshotKinds]);
+  await kubectl(folders, [
+    "wait",
+    '--for=jsonpath={.status.conditions[?(@.type=="Established")].status}=True',
+    ...snapshotKinds,
+  ]);
   await Promise.all([
     daemons.ensure({
       name: "kube-controller-manager",

@@ -9,7 +9,7 @@ import { type ClusterFolders, projectRoot } from "../folders.ts";
 import type { Daemons } from "./daemon.ts";
 import { writeIfChanged } from "./write-if-changed.ts";
 
-/** Starts our volume driver for those nodes, and the programs that provision and resize through it. */
+/** Starts our volume driver for those nodes, and the programs that provision, resize and take snapshots through it. */
 export async function startCsi(folders: ClusterFolders, daemons: Daemons, nodes: readonly string[]): Promise<void> {
   const config = driverConfig(folders, nodes);
   const file = join(folders.config, "csi.json");
@@ -23,10 +23,21 @@ export async function startCsi(folders: ClusterFolders, daemons: Daemons, nodes:
     ready: () => accepts(config.controllerSocket),
   });
   const kubeconfig = componentKubeconfig(folders, "local-path-provisioner");
-  const { provisioner, resizer } = csiControllerArguments(kubeconfig, config.controllerSocket);
+  const { provisioner, resizer, snapshotter, snapshotController } = csiControllerArguments(
+    kubeconfig,
+    config.controllerSocket,
+  );
   await Promise.all([
-    daemons.ensure({ name: "csi-provisioner", command: toolPath("csi-provisioner"), args: provisioner }),
+    // It prefers the variable to its flag, and that of the user's shell leads elsewhere.
+    daemons.ensure({
+      name: "csi-provisioner",
+      command: toolPath("csi-provisioner"),
+      args: provisioner,
+      env: { KUBECONFIG: kubeconfig },
+    }),
     daemons.ensure({ name: "csi-resizer", command: toolPath("csi-resizer"), args: resizer }),
+    daemons.ensure({ name: "csi-snapshotter", command: toolPath("csi-snapshotter"), args: snapshotter }),
+    daemons.ensure({ name: "snapshot-controller", command: toolPath("snapshot-controller"), args: snapshotController }),
   ]);
 }
 

@@ -2,19 +2,20 @@
 // @generated from file csi.proto (package csi.v1, syntax proto3)
 /* eslint-disable */
 
-// The part of the Container Storage Interface, version 1, that a volume driver without snapshots serves. Names, numbers
+// The part of the Container Storage Interface, version 1, that our volume driver serves. Names, numbers
 // and types are those on the wire; what the driver never reads is left out, and unknown fields are skipped.
 
 import type { GenEnum, GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
-import { file_google_protobuf_wrappers } from "@bufbuild/protobuf/wkt";
+import type { Timestamp } from "@bufbuild/protobuf/wkt";
+import { file_google_protobuf_timestamp, file_google_protobuf_wrappers } from "@bufbuild/protobuf/wkt";
 import type { Message } from "@bufbuild/protobuf";
 
 /**
  * Describes the file csi.proto.
  */
 export const file_csi: GenFile = /*@__PURE__*/
-  fileDesc("Cgljc2kucHJvdG8SBmNzaS52MSIWChRHZXRQbHVnaW5JbmZvUmVxdWVzdCI9ChVHZXRQbHVnaW5JbmZvUmVzcG9uc2USDAoEbmFtZRgBIAEoCRIWCg52ZW5kb3JfdmVyc2lvbhgCIAEoCSIeChxHZXRQbHVnaW5DYXBhYmlsaXRpZXNSZXF1ZXN0Ik8KHUdldFBsdWdpbkNhcGFiaWxpdGllc1Jlc3BvbnNlEi4KDGNhcGFiaWxpdGllcxgBIAMoCzIYLmNzaS52MS5QbHVnaW5DYXBhYmlsaXR5IqcDChBQbHVnaW5DYXBhYmlsaXR5EjMKB3NlcnZpY2UYASABKAsyIC5jc2kudjEuUGx1Z2luQ2FwYWJpbGl0eS5TZXJ2aWNlSAASRAoQdm9sdW1lX2V4cGFuc2lvbhgCIAEoCzIoLmNzaS52MS5QbHVnaW5DYXBhYmlsaXR5LlZvbHVtZUV4cGFuc2lvbkgAGpEBCgdTZXJ2aWNlEjMKBHR5cGUYASABKA4yJS5jc2kudjEuUGx1Z2luQ2FwYWJpbGl0eS5TZXJ2aWNlLlR5cGUiUQoEVHlwZRILCgdVTktOT1dOEAASFgoSQ09OVFJPTExFUl9TRVJWSUNFEAESJAogVk9MVU1FX0FDQ0VTU0lCSUxJVFlfQ09OU1RSQUlOVFMQAhp8Cg9Wb2x1bWVFeHBhbnNpb24SOwoEdHlwZRgBIAEoDjItLmNzaS52MS5QbHVnaW5DYXBhYmlsaXR5LlZvbHVtZUV4cGFuc2lvbi5UeXBlIiwKBFR5cGUSCwoHVU5LTk9XThAAEgoKBk9OTElORRABEgsKB09GRkxJTkUQAkIGCgR0eXBlIg4KDFByb2JlUmVxdWVzdCI6Cg1Qcm9iZVJlc3BvbnNlEikKBXJlYWR5GAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLkJvb2xWYWx1ZSI8Cg1DYXBhY2l0eVJhbmdlEhYKDnJlcXVpcmVkX2J5dGVzGAEgASgDEhMKC2xpbWl0X2J5dGVzGAIgASgDIrMEChBWb2x1bWVDYXBhYmlsaXR5EjUKBWJsb2NrGAEgASgLMiQuY3NpLnYxLlZvbHVtZUNhcGFiaWxpdHkuQmxvY2tWb2x1bWVIABI1CgVtb3VudBgCIAEoCzIkLmNzaS52MS5Wb2x1bWVDYXBhYmlsaXR5Lk1vdW50Vm9sdW1lSAASOAoLYWNjZXNzX21vZGUYAyABKAsyIy5jc2kudjEuVm9sdW1lQ2FwYWJpbGl0eS5BY2Nlc3NNb2RlGg0KC0Jsb2NrVm9sdW1lGjMKC01vdW50Vm9sdW1lEg8KB2ZzX3R5cGUYASABKAkSEwoLbW91bnRfZmxhZ3MYAiADKAkaowIKCkFjY2Vzc01vZGUSNgoEbW9kZRgBIAEoDjIoLmNzaS52MS5Wb2x1bWVDYXBhYmlsaXR5LkFjY2Vzc01vZGUuTW9kZSLcAQoETW9kZRILCgdVTktOT1dOEAASFgoSU0lOR0xFX05PREVfV1JJVEVSEAESGwoXU0lOR0xFX05PREVfUkVBREVSX09OTFkQAhIaChZNVUxUSV9OT0RFX1JFQURFUl9PTkxZEAMSHAoYTVVMVElfTk9ERV9TSU5HTEVfV1JJVEVSEAQSGwoXTVVMVElfTk9ERV9NVUxUSV9XUklURVIQBRIdChlTSU5HTEVfTk9ERV9TSU5HTEVfV1JJVEVSEAYSHAoYU0lOR0xFX05PREVfTVVMVElfV1JJVEVSEAdCDQoLYWNjZXNzX3R5cGUibQoIVG9wb2xvZ3kSMAoIc2VnbWVudHMYASADKAsyHi5jc2kudjEuVG9wb2xvZ3kuU2VnbWVudHNFbnRyeRovCg1TZWdtZW50c0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiXwoTVG9wb2xvZ3lSZXF1aXJlbWVudBIjCglyZXF1aXNpdGUYASADKAsyEC5jc2kudjEuVG9wb2xvZ3kSIwoJcHJlZmVycmVkGAIgAygLMhAuY3NpLnYxLlRvcG9sb2d5IhUKE1ZvbHVtZUNvbnRlbnRTb3VyY2Ui0wEKBlZvbHVtZRIWCg5jYXBhY2l0eV9ieXRlcxgBIAEoAxIRCgl2b2x1bWVfaWQYAiABKAkSOQoOdm9sdW1lX2NvbnRleHQYAyADKAsyIS5jc2kudjEuVm9sdW1lLlZvbHVtZUNvbnRleHRFbnRyeRItChNhY2Nlc3NpYmxlX3RvcG9sb2d5GAUgAygLMhAuY3NpLnYxLlRvcG9sb2d5GjQKElZvbHVtZUNvbnRleHRFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBIoYCChNDcmVhdGVWb2x1bWVSZXF1ZXN0EgwKBG5hbWUYASABKAkSLQoOY2FwYWNpdHlfcmFuZ2UYAiABKAsyFS5jc2kudjEuQ2FwYWNpdHlSYW5nZRI1ChN2b2x1bWVfY2FwYWJpbGl0aWVzGAMgAygLMhguY3NpLnYxLlZvbHVtZUNhcGFiaWxpdHkSOgoVdm9sdW1lX2NvbnRlbnRfc291cmNlGAYgASgLMhsuY3NpLnYxLlZvbHVtZUNvbnRlbnRTb3VyY2USPwoaYWNjZXNzaWJpbGl0eV9yZXF1aXJlbWVudHMYByABKAsyGy5jc2kudjEuVG9wb2xvZ3lSZXF1aXJlbWVudCI2ChRDcmVhdGVWb2x1bWVSZXNwb25zZRIeCgZ2b2x1bWUYASABKAsyDi5jc2kudjEuVm9sdW1lIigKE0RlbGV0ZVZvbHVtZVJlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJIhYKFERlbGV0ZVZvbHVtZVJlc3BvbnNlIm0KIVZhbGlkYXRlVm9sdW1lQ2FwYWJpbGl0aWVzUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSNQoTdm9sdW1lX2NhcGFiaWxpdGllcxgDIAMoCzIYLmNzaS52MS5Wb2x1bWVDYXBhYmlsaXR5IsIBCiJWYWxpZGF0ZVZvbHVtZUNhcGFiaWxpdGllc1Jlc3BvbnNlEkcKCWNvbmZpcm1lZBgBIAEoCzI0LmNzaS52MS5WYWxpZGF0ZVZvbHVtZUNhcGFiaWxpdGllc1Jlc3BvbnNlLkNvbmZpcm1lZBIPCgdtZXNzYWdlGAIgASgJGkIKCUNvbmZpcm1lZBI1ChN2b2x1bWVfY2FwYWJpbGl0aWVzGAIgAygLMhguY3NpLnYxLlZvbHVtZUNhcGFiaWxpdHkiIgogQ29udHJvbGxlckdldENhcGFiaWxpdGllc1JlcXVlc3QiXgohQ29udHJvbGxlckdldENhcGFiaWxpdGllc1Jlc3BvbnNlEjkKDGNhcGFiaWxpdGllcxgBIAMoCzIjLmNzaS52MS5Db250cm9sbGVyU2VydmljZUNhcGFiaWxpdHkigQIKG0NvbnRyb2xsZXJTZXJ2aWNlQ2FwYWJpbGl0eRI2CgNycGMYASABKAsyJy5jc2kudjEuQ29udHJvbGxlclNlcnZpY2VDYXBhYmlsaXR5LlJQQ0gAGqEBCgNSUEMSOgoEdHlwZRgBIAEoDjIsLmNzaS52MS5Db250cm9sbGVyU2VydmljZUNhcGFiaWxpdHkuUlBDLlR5cGUiXgoEVHlwZRILCgdVTktOT1dOEAASGAoUQ1JFQVRFX0RFTEVURV9WT0xVTUUQARIRCg1FWFBBTkRfVk9MVU1FEAkSHAoYU0lOR0xFX05PREVfTVVMVElfV1JJVEVSEA1CBgoEdHlwZSJhCh1Db250cm9sbGVyRXhwYW5kVm9sdW1lUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSLQoOY2FwYWNpdHlfcmFuZ2UYAiABKAsyFS5jc2kudjEuQ2FwYWNpdHlSYW5nZSJZCh5Db250cm9sbGVyRXhwYW5kVm9sdW1lUmVzcG9uc2USFgoOY2FwYWNpdHlfYnl0ZXMYASABKAMSHwoXbm9kZV9leHBhbnNpb25fcmVxdWlyZWQYAiABKAgifQoWTm9kZVN0YWdlVm9sdW1lUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSGwoTc3RhZ2luZ190YXJnZXRfcGF0aBgDIAEoCRIzChF2b2x1bWVfY2FwYWJpbGl0eRgEIAEoCzIYLmNzaS52MS5Wb2x1bWVDYXBhYmlsaXR5IhkKF05vZGVTdGFnZVZvbHVtZVJlc3BvbnNlIkoKGE5vZGVVbnN0YWdlVm9sdW1lUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSGwoTc3RhZ2luZ190YXJnZXRfcGF0aBgCIAEoCSIbChlOb2RlVW5zdGFnZVZvbHVtZVJlc3BvbnNlIqYBChhOb2RlUHVibGlzaFZvbHVtZVJlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEhsKE3N0YWdpbmdfdGFyZ2V0X3BhdGgYAyABKAkSEwoLdGFyZ2V0X3BhdGgYBCABKAkSMwoRdm9sdW1lX2NhcGFiaWxpdHkYBSABKAsyGC5jc2kudjEuVm9sdW1lQ2FwYWJpbGl0eRIQCghyZWFkb25seRgGIAEoCCIbChlOb2RlUHVibGlzaFZvbHVtZVJlc3BvbnNlIkQKGk5vZGVVbnB1Ymxpc2hWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRITCgt0YXJnZXRfcGF0aBgCIAEoCSIdChtOb2RlVW5wdWJsaXNoVm9sdW1lUmVzcG9uc2UiQwoZTm9kZUdldFZvbHVtZVN0YXRzUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSEwoLdm9sdW1lX3BhdGgYAiABKAkiQAoaTm9kZUdldFZvbHVtZVN0YXRzUmVzcG9uc2USIgoFdXNhZ2UYASADKAsyEy5jc2kudjEuVm9sdW1lVXNhZ2UikQEKC1ZvbHVtZVVzYWdlEhEKCWF2YWlsYWJsZRgBIAEoAxINCgV0b3RhbBgCIAEoAxIMCgR1c2VkGAMgASgDEiYKBHVuaXQYBCABKA4yGC5jc2kudjEuVm9sdW1lVXNhZ2UuVW5pdCIqCgRVbml0EgsKB1VOS05PV04QABIJCgVCWVRFUxABEgoKBklOT0RFUxACInAKF05vZGVFeHBhbmRWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRITCgt2b2x1bWVfcGF0aBgCIAEoCRItCg5jYXBhY2l0eV9yYW5nZRgDIAEoCzIVLmNzaS52MS5DYXBhY2l0eVJhbmdlIjIKGE5vZGVFeHBhbmRWb2x1bWVSZXNwb25zZRIWCg5jYXBhY2l0eV9ieXRlcxgBIAEoAyIcChpOb2RlR2V0Q2FwYWJpbGl0aWVzUmVxdWVzdCJSChtOb2RlR2V0Q2FwYWJpbGl0aWVzUmVzcG9uc2USMwoMY2FwYWJpbGl0aWVzGAEgAygLMh0uY3NpLnYxLk5vZGVTZXJ2aWNlQ2FwYWJpbGl0eSKFAgoVTm9kZVNlcnZpY2VDYXBhYmlsaXR5EjAKA3JwYxgBIAEoCzIhLmNzaS52MS5Ob2RlU2VydmljZUNhcGFiaWxpdHkuUlBDSAAasQEKA1JQQxI0CgR0eXBlGAEgASgOMiYuY3NpLnYxLk5vZGVTZXJ2aWNlQ2FwYWJpbGl0eS5SUEMuVHlwZSJ0CgRUeXBlEgsKB1VOS05PV04QABIYChRTVEFHRV9VTlNUQUdFX1ZPTFVNRRABEhQKEEdFVF9WT0xVTUVfU1RBVFMQAhIRCg1FWFBBTkRfVk9MVU1FEAMSHAoYU0lOR0xFX05PREVfTVVMVElfV1JJVEVSEAVCBgoEdHlwZSIUChJOb2RlR2V0SW5mb1JlcXVlc3QiVQoTTm9kZUdldEluZm9SZXNwb25zZRIPCgdub2RlX2lkGAEgASgJEi0KE2FjY2Vzc2libGVfdG9wb2xvZ3kYAyABKAsyEC5jc2kudjEuVG9wb2xvZ3ky9AEKCElkZW50aXR5EkwKDUdldFBsdWdpbkluZm8SHC5jc2kudjEuR2V0UGx1Z2luSW5mb1JlcXVlc3QaHS5jc2kudjEuR2V0UGx1Z2luSW5mb1Jlc3BvbnNlEmQKFUdldFBsdWdpbkNhcGFiaWxpdGllcxIkLmNzaS52MS5HZXRQbHVnaW5DYXBhYmlsaXRpZXNSZXF1ZXN0GiUuY3NpLnYxLkdldFBsdWdpbkNhcGFiaWxpdGllc1Jlc3BvbnNlEjQKBVByb2JlEhQuY3NpLnYxLlByb2JlUmVxdWVzdBoVLmNzaS52MS5Qcm9iZVJlc3BvbnNlMvIDCgpDb250cm9sbGVyEkkKDENyZWF0ZVZvbHVtZRIbLmNzaS52MS5DcmVhdGVWb2x1bWVSZXF1ZXN0GhwuY3NpLnYxLkNyZWF0ZVZvbHVtZVJlc3BvbnNlEkkKDERlbGV0ZVZvbHVtZRIbLmNzaS52MS5EZWxldGVWb2x1bWVSZXF1ZXN0GhwuY3NpLnYxLkRlbGV0ZVZvbHVtZVJlc3BvbnNlEnMKGlZhbGlkYXRlVm9sdW1lQ2FwYWJpbGl0aWVzEikuY3NpLnYxLlZhbGlkYXRlVm9sdW1lQ2FwYWJpbGl0aWVzUmVxdWVzdBoqLmNzaS52MS5WYWxpZGF0ZVZvbHVtZUNhcGFiaWxpdGllc1Jlc3BvbnNlEnAKGUNvbnRyb2xsZXJHZXRDYXBhYmlsaXRpZXMSKC5jc2kudjEuQ29udHJvbGxlckdldENhcGFiaWxpdGllc1JlcXVlc3QaKS5jc2kudjEuQ29udHJvbGxlckdldENhcGFiaWxpdGllc1Jlc3BvbnNlEmcKFkNvbnRyb2xsZXJFeHBhbmRWb2x1bWUSJS5jc2kudjEuQ29udHJvbGxlckV4cGFuZFZvbHVtZVJlcXVlc3QaJi5jc2kudjEuQ29udHJvbGxlckV4cGFuZFZvbHVtZVJlc3BvbnNlMsoFCgROb2RlElIKD05vZGVTdGFnZVZvbHVtZRIeLmNzaS52MS5Ob2RlU3RhZ2VWb2x1bWVSZXF1ZXN0Gh8uY3NpLnYxLk5vZGVTdGFnZVZvbHVtZVJlc3BvbnNlElgKEU5vZGVVbnN0YWdlVm9sdW1lEiAuY3NpLnYxLk5vZGVVbnN0YWdlVm9sdW1lUmVxdWVzdBohLmNzaS52MS5Ob2RlVW5zdGFnZVZvbHVtZVJlc3BvbnNlElgKEU5vZGVQdWJsaXNoVm9sdW1lEiAuY3NpLnYxLk5vZGVQdWJsaXNoVm9sdW1lUmVxdWVzdBohLmNzaS52MS5Ob2RlUHVibGlzaFZvbHVtZVJlc3BvbnNlEl4KE05vZGVVbnB1Ymxpc2hWb2x1bWUSIi5jc2kudjEuTm9kZVVucHVibGlzaFZvbHVtZVJlcXVlc3QaIy5jc2kudjEuTm9kZVVucHVibGlzaFZvbHVtZVJlc3BvbnNlElsKEk5vZGVHZXRWb2x1bWVTdGF0cxIhLmNzaS52MS5Ob2RlR2V0Vm9sdW1lU3RhdHNSZXF1ZXN0GiIuY3NpLnYxLk5vZGVHZXRWb2x1bWVTdGF0c1Jlc3BvbnNlElUKEE5vZGVFeHBhbmRWb2x1bWUSHy5jc2kudjEuTm9kZUV4cGFuZFZvbHVtZVJlcXVlc3QaIC5jc2kudjEuTm9kZUV4cGFuZFZvbHVtZVJlc3BvbnNlEl4KE05vZGVHZXRDYXBhYmlsaXRpZXMSIi5jc2kudjEuTm9kZUdldENhcGFiaWxpdGllc1JlcXVlc3QaIy5jc2kudjEuTm9kZUdldENhcGFiaWxpdGllc1Jlc3BvbnNlEkYKC05vZGVHZXRJbmZvEhouY3NpLnYxLk5vZGVHZXRJbmZvUmVxdWVzdBobLmNzaS52MS5Ob2RlR2V0SW5mb1Jlc3BvbnNlYgZwcm90bzM", [file_google_protobuf_wrappers]);
+  fileDesc("Cgljc2kucHJvdG8SBmNzaS52MSIWChRHZXRQbHVnaW5JbmZvUmVxdWVzdCI9ChVHZXRQbHVnaW5JbmZvUmVzcG9uc2USDAoEbmFtZRgBIAEoCRIWCg52ZW5kb3JfdmVyc2lvbhgCIAEoCSIeChxHZXRQbHVnaW5DYXBhYmlsaXRpZXNSZXF1ZXN0Ik8KHUdldFBsdWdpbkNhcGFiaWxpdGllc1Jlc3BvbnNlEi4KDGNhcGFiaWxpdGllcxgBIAMoCzIYLmNzaS52MS5QbHVnaW5DYXBhYmlsaXR5IqcDChBQbHVnaW5DYXBhYmlsaXR5EjMKB3NlcnZpY2UYASABKAsyIC5jc2kudjEuUGx1Z2luQ2FwYWJpbGl0eS5TZXJ2aWNlSAASRAoQdm9sdW1lX2V4cGFuc2lvbhgCIAEoCzIoLmNzaS52MS5QbHVnaW5DYXBhYmlsaXR5LlZvbHVtZUV4cGFuc2lvbkgAGpEBCgdTZXJ2aWNlEjMKBHR5cGUYASABKA4yJS5jc2kudjEuUGx1Z2luQ2FwYWJpbGl0eS5TZXJ2aWNlLlR5cGUiUQoEVHlwZRILCgdVTktOT1dOEAASFgoSQ09OVFJPTExFUl9TRVJWSUNFEAESJAogVk9MVU1FX0FDQ0VTU0lCSUxJVFlfQ09OU1RSQUlOVFMQAhp8Cg9Wb2x1bWVFeHBhbnNpb24SOwoEdHlwZRgBIAEoDjItLmNzaS52MS5QbHVnaW5DYXBhYmlsaXR5LlZvbHVtZUV4cGFuc2lvbi5UeXBlIiwKBFR5cGUSCwoHVU5LTk9XThAAEgoKBk9OTElORRABEgsKB09GRkxJTkUQAkIGCgR0eXBlIg4KDFByb2JlUmVxdWVzdCI6Cg1Qcm9iZVJlc3BvbnNlEikKBXJlYWR5GAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLkJvb2xWYWx1ZSI8Cg1DYXBhY2l0eVJhbmdlEhYKDnJlcXVpcmVkX2J5dGVzGAEgASgDEhMKC2xpbWl0X2J5dGVzGAIgASgDIrMEChBWb2x1bWVDYXBhYmlsaXR5EjUKBWJsb2NrGAEgASgLMiQuY3NpLnYxLlZvbHVtZUNhcGFiaWxpdHkuQmxvY2tWb2x1bWVIABI1CgVtb3VudBgCIAEoCzIkLmNzaS52MS5Wb2x1bWVDYXBhYmlsaXR5Lk1vdW50Vm9sdW1lSAASOAoLYWNjZXNzX21vZGUYAyABKAsyIy5jc2kudjEuVm9sdW1lQ2FwYWJpbGl0eS5BY2Nlc3NNb2RlGg0KC0Jsb2NrVm9sdW1lGjMKC01vdW50Vm9sdW1lEg8KB2ZzX3R5cGUYASABKAkSEwoLbW91bnRfZmxhZ3MYAiADKAkaowIKCkFjY2Vzc01vZGUSNgoEbW9kZRgBIAEoDjIoLmNzaS52MS5Wb2x1bWVDYXBhYmlsaXR5LkFjY2Vzc01vZGUuTW9kZSLcAQoETW9kZRILCgdVTktOT1dOEAASFgoSU0lOR0xFX05PREVfV1JJVEVSEAESGwoXU0lOR0xFX05PREVfUkVBREVSX09OTFkQAhIaChZNVUxUSV9OT0RFX1JFQURFUl9PTkxZEAMSHAoYTVVMVElfTk9ERV9TSU5HTEVfV1JJVEVSEAQSGwoXTVVMVElfTk9ERV9NVUxUSV9XUklURVIQBRIdChlTSU5HTEVfTk9ERV9TSU5HTEVfV1JJVEVSEAYSHAoYU0lOR0xFX05PREVfTVVMVElfV1JJVEVSEAdCDQoLYWNjZXNzX3R5cGUibQoIVG9wb2xvZ3kSMAoIc2VnbWVudHMYASADKAsyHi5jc2kudjEuVG9wb2xvZ3kuU2VnbWVudHNFbnRyeRovCg1TZWdtZW50c0VudHJ5EgsKA2tleRgBIAEoCRINCgV2YWx1ZRgCIAEoCToCOAEiXwoTVG9wb2xvZ3lSZXF1aXJlbWVudBIjCglyZXF1aXNpdGUYASADKAsyEC5jc2kudjEuVG9wb2xvZ3kSIwoJcHJlZmVycmVkGAIgAygLMhAuY3NpLnYxLlRvcG9sb2d5InoKE1ZvbHVtZUNvbnRlbnRTb3VyY2USPAoIc25hcHNob3QYASABKAsyKi5jc2kudjEuVm9sdW1lQ29udGVudFNvdXJjZS5TbmFwc2hvdFNvdXJjZRolCg5TbmFwc2hvdFNvdXJjZRITCgtzbmFwc2hvdF9pZBgBIAEoCSKIAgoGVm9sdW1lEhYKDmNhcGFjaXR5X2J5dGVzGAEgASgDEhEKCXZvbHVtZV9pZBgCIAEoCRI5Cg52b2x1bWVfY29udGV4dBgDIAMoCzIhLmNzaS52MS5Wb2x1bWUuVm9sdW1lQ29udGV4dEVudHJ5EjMKDmNvbnRlbnRfc291cmNlGAQgASgLMhsuY3NpLnYxLlZvbHVtZUNvbnRlbnRTb3VyY2USLQoTYWNjZXNzaWJsZV90b3BvbG9neRgFIAMoCzIQLmNzaS52MS5Ub3BvbG9neRo0ChJWb2x1bWVDb250ZXh0RW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKGAgoTQ3JlYXRlVm9sdW1lUmVxdWVzdBIMCgRuYW1lGAEgASgJEi0KDmNhcGFjaXR5X3JhbmdlGAIgASgLMhUuY3NpLnYxLkNhcGFjaXR5UmFuZ2USNQoTdm9sdW1lX2NhcGFiaWxpdGllcxgDIAMoCzIYLmNzaS52MS5Wb2x1bWVDYXBhYmlsaXR5EjoKFXZvbHVtZV9jb250ZW50X3NvdXJjZRgGIAEoCzIbLmNzaS52MS5Wb2x1bWVDb250ZW50U291cmNlEj8KGmFjY2Vzc2liaWxpdHlfcmVxdWlyZW1lbnRzGAcgASgLMhsuY3NpLnYxLlRvcG9sb2d5UmVxdWlyZW1lbnQiNgoUQ3JlYXRlVm9sdW1lUmVzcG9uc2USHgoGdm9sdW1lGAEgASgLMg4uY3NpLnYxLlZvbHVtZSIoChNEZWxldGVWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCSIWChREZWxldGVWb2x1bWVSZXNwb25zZSJtCiFWYWxpZGF0ZVZvbHVtZUNhcGFiaWxpdGllc1JlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEjUKE3ZvbHVtZV9jYXBhYmlsaXRpZXMYAyADKAsyGC5jc2kudjEuVm9sdW1lQ2FwYWJpbGl0eSLCAQoiVmFsaWRhdGVWb2x1bWVDYXBhYmlsaXRpZXNSZXNwb25zZRJHCgljb25maXJtZWQYASABKAsyNC5jc2kudjEuVmFsaWRhdGVWb2x1bWVDYXBhYmlsaXRpZXNSZXNwb25zZS5Db25maXJtZWQSDwoHbWVzc2FnZRgCIAEoCRpCCglDb25maXJtZWQSNQoTdm9sdW1lX2NhcGFiaWxpdGllcxgCIAMoCzIYLmNzaS52MS5Wb2x1bWVDYXBhYmlsaXR5IiIKIENvbnRyb2xsZXJHZXRDYXBhYmlsaXRpZXNSZXF1ZXN0Il4KIUNvbnRyb2xsZXJHZXRDYXBhYmlsaXRpZXNSZXNwb25zZRI5CgxjYXBhYmlsaXRpZXMYASADKAsyIy5jc2kudjEuQ29udHJvbGxlclNlcnZpY2VDYXBhYmlsaXR5Ip0CChtDb250cm9sbGVyU2VydmljZUNhcGFiaWxpdHkSNgoDcnBjGAEgASgLMicuY3NpLnYxLkNvbnRyb2xsZXJTZXJ2aWNlQ2FwYWJpbGl0eS5SUENIABq9AQoDUlBDEjoKBHR5cGUYASABKA4yLC5jc2kudjEuQ29udHJvbGxlclNlcnZpY2VDYXBhYmlsaXR5LlJQQy5UeXBlInoKBFR5cGUSCwoHVU5LTk9XThAAEhgKFENSRUFURV9ERUxFVEVfVk9MVU1FEAESGgoWQ1JFQVRFX0RFTEVURV9TTkFQU0hPVBAFEhEKDUVYUEFORF9WT0xVTUUQCRIcChhTSU5HTEVfTk9ERV9NVUxUSV9XUklURVIQDUIGCgR0eXBlImEKHUNvbnRyb2xsZXJFeHBhbmRWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRItCg5jYXBhY2l0eV9yYW5nZRgCIAEoCzIVLmNzaS52MS5DYXBhY2l0eVJhbmdlIlkKHkNvbnRyb2xsZXJFeHBhbmRWb2x1bWVSZXNwb25zZRIWCg5jYXBhY2l0eV9ieXRlcxgBIAEoAxIfChdub2RlX2V4cGFuc2lvbl9yZXF1aXJlZBgCIAEoCCI/ChVDcmVhdGVTbmFwc2hvdFJlcXVlc3QSGAoQc291cmNlX3ZvbHVtZV9pZBgBIAEoCRIMCgRuYW1lGAIgASgJIjwKFkNyZWF0ZVNuYXBzaG90UmVzcG9uc2USIgoIc25hcHNob3QYASABKAsyEC5jc2kudjEuU25hcHNob3QilgEKCFNuYXBzaG90EhIKCnNpemVfYnl0ZXMYASABKAMSEwoLc25hcHNob3RfaWQYAiABKAkSGAoQc291cmNlX3ZvbHVtZV9pZBgDIAEoCRIxCg1jcmVhdGlvbl90aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIUCgxyZWFkeV90b191c2UYBSABKAgiLAoVRGVsZXRlU25hcHNob3RSZXF1ZXN0EhMKC3NuYXBzaG90X2lkGAEgASgJIhgKFkRlbGV0ZVNuYXBzaG90UmVzcG9uc2UifQoWTm9kZVN0YWdlVm9sdW1lUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSGwoTc3RhZ2luZ190YXJnZXRfcGF0aBgDIAEoCRIzChF2b2x1bWVfY2FwYWJpbGl0eRgEIAEoCzIYLmNzaS52MS5Wb2x1bWVDYXBhYmlsaXR5IhkKF05vZGVTdGFnZVZvbHVtZVJlc3BvbnNlIkoKGE5vZGVVbnN0YWdlVm9sdW1lUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSGwoTc3RhZ2luZ190YXJnZXRfcGF0aBgCIAEoCSIbChlOb2RlVW5zdGFnZVZvbHVtZVJlc3BvbnNlIqYBChhOb2RlUHVibGlzaFZvbHVtZVJlcXVlc3QSEQoJdm9sdW1lX2lkGAEgASgJEhsKE3N0YWdpbmdfdGFyZ2V0X3BhdGgYAyABKAkSEwoLdGFyZ2V0X3BhdGgYBCABKAkSMwoRdm9sdW1lX2NhcGFiaWxpdHkYBSABKAsyGC5jc2kudjEuVm9sdW1lQ2FwYWJpbGl0eRIQCghyZWFkb25seRgGIAEoCCIbChlOb2RlUHVibGlzaFZvbHVtZVJlc3BvbnNlIkQKGk5vZGVVbnB1Ymxpc2hWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRITCgt0YXJnZXRfcGF0aBgCIAEoCSIdChtOb2RlVW5wdWJsaXNoVm9sdW1lUmVzcG9uc2UiQwoZTm9kZUdldFZvbHVtZVN0YXRzUmVxdWVzdBIRCgl2b2x1bWVfaWQYASABKAkSEwoLdm9sdW1lX3BhdGgYAiABKAkiQAoaTm9kZUdldFZvbHVtZVN0YXRzUmVzcG9uc2USIgoFdXNhZ2UYASADKAsyEy5jc2kudjEuVm9sdW1lVXNhZ2UikQEKC1ZvbHVtZVVzYWdlEhEKCWF2YWlsYWJsZRgBIAEoAxINCgV0b3RhbBgCIAEoAxIMCgR1c2VkGAMgASgDEiYKBHVuaXQYBCABKA4yGC5jc2kudjEuVm9sdW1lVXNhZ2UuVW5pdCIqCgRVbml0EgsKB1VOS05PV04QABIJCgVCWVRFUxABEgoKBklOT0RFUxACInAKF05vZGVFeHBhbmRWb2x1bWVSZXF1ZXN0EhEKCXZvbHVtZV9pZBgBIAEoCRITCgt2b2x1bWVfcGF0aBgCIAEoCRItCg5jYXBhY2l0eV9yYW5nZRgDIAEoCzIVLmNzaS52MS5DYXBhY2l0eVJhbmdlIjIKGE5vZGVFeHBhbmRWb2x1bWVSZXNwb25zZRIWCg5jYXBhY2l0eV9ieXRlcxgBIAEoAyIcChpOb2RlR2V0Q2FwYWJpbGl0aWVzUmVxdWVzdCJSChtOb2RlR2V0Q2FwYWJpbGl0aWVzUmVzcG9uc2USMwoMY2FwYWJpbGl0aWVzGAEgAygLMh0uY3NpLnYxLk5vZGVTZXJ2aWNlQ2FwYWJpbGl0eSKFAgoVTm9kZVNlcnZpY2VDYXBhYmlsaXR5EjAKA3JwYxgBIAEoCzIhLmNzaS52MS5Ob2RlU2VydmljZUNhcGFiaWxpdHkuUlBDSAAasQEKA1JQQxI0CgR0eXBlGAEgASgOMiYuY3NpLnYxLk5vZGVTZXJ2aWNlQ2FwYWJpbGl0eS5SUEMuVHlwZSJ0CgRUeXBlEgsKB1VOS05PV04QABIYChRTVEFHRV9VTlNUQUdFX1ZPTFVNRRABEhQKEEdFVF9WT0xVTUVfU1RBVFMQAhIRCg1FWFBBTkRfVk9MVU1FEAMSHAoYU0lOR0xFX05PREVfTVVMVElfV1JJVEVSEAVCBgoEdHlwZSIUChJOb2RlR2V0SW5mb1JlcXVlc3QiVQoTTm9kZUdldEluZm9SZXNwb25zZRIPCgdub2RlX2lkGAEgASgJEi0KE2FjY2Vzc2libGVfdG9wb2xvZ3kYAyABKAsyEC5jc2kudjEuVG9wb2xvZ3ky9AEKCElkZW50aXR5EkwKDUdldFBsdWdpbkluZm8SHC5jc2kudjEuR2V0UGx1Z2luSW5mb1JlcXVlc3QaHS5jc2kudjEuR2V0UGx1Z2luSW5mb1Jlc3BvbnNlEmQKFUdldFBsdWdpbkNhcGFiaWxpdGllcxIkLmNzaS52MS5HZXRQbHVnaW5DYXBhYmlsaXRpZXNSZXF1ZXN0GiUuY3NpLnYxLkdldFBsdWdpbkNhcGFiaWxpdGllc1Jlc3BvbnNlEjQKBVByb2JlEhQuY3NpLnYxLlByb2JlUmVxdWVzdBoVLmNzaS52MS5Qcm9iZVJlc3BvbnNlMpQFCgpDb250cm9sbGVyEkkKDENyZWF0ZVZvbHVtZRIbLmNzaS52MS5DcmVhdGVWb2x1bWVSZXF1ZXN0GhwuY3NpLnYxLkNyZWF0ZVZvbHVtZVJlc3BvbnNlEkkKDERlbGV0ZVZvbHVtZRIbLmNzaS52MS5EZWxldGVWb2x1bWVSZXF1ZXN0GhwuY3NpLnYxLkRlbGV0ZVZvbHVtZVJlc3BvbnNlEnMKGlZhbGlkYXRlVm9sdW1lQ2FwYWJpbGl0aWVzEikuY3NpLnYxLlZhbGlkYXRlVm9sdW1lQ2FwYWJpbGl0aWVzUmVxdWVzdBoqLmNzaS52MS5WYWxpZGF0ZVZvbHVtZUNhcGFiaWxpdGllc1Jlc3BvbnNlEnAKGUNvbnRyb2xsZXJHZXRDYXBhYmlsaXRpZXMSKC5jc2kudjEuQ29udHJvbGxlckdldENhcGFiaWxpdGllc1JlcXVlc3QaKS5jc2kudjEuQ29udHJvbGxlckdldENhcGFiaWxpdGllc1Jlc3BvbnNlEmcKFkNvbnRyb2xsZXJFeHBhbmRWb2x1bWUSJS5jc2kudjEuQ29udHJvbGxlckV4cGFuZFZvbHVtZVJlcXVlc3QaJi5jc2kudjEuQ29udHJvbGxlckV4cGFuZFZvbHVtZVJlc3BvbnNlEk8KDkNyZWF0ZVNuYXBzaG90Eh0uY3NpLnYxLkNyZWF0ZVNuYXBzaG90UmVxdWVzdBoeLmNzaS52MS5DcmVhdGVTbmFwc2hvdFJlc3BvbnNlEk8KDkRlbGV0ZVNuYXBzaG90Eh0uY3NpLnYxLkRlbGV0ZVNuYXBzaG90UmVxdWVzdBoeLmNzaS52MS5EZWxldGVTbmFwc2hvdFJlc3BvbnNlMsoFCgROb2RlElIKD05vZGVTdGFnZVZvbHVtZRIeLmNzaS52MS5Ob2RlU3RhZ2VWb2x1bWVSZXF1ZXN0Gh8uY3NpLnYxLk5vZGVTdGFnZVZvbHVtZVJlc3BvbnNlElgKEU5vZGVVbnN0YWdlVm9sdW1lEiAuY3NpLnYxLk5vZGVVbnN0YWdlVm9sdW1lUmVxdWVzdBohLmNzaS52MS5Ob2RlVW5zdGFnZVZvbHVtZVJlc3BvbnNlElgKEU5vZGVQdWJsaXNoVm9sdW1lEiAuY3NpLnYxLk5vZGVQdWJsaXNoVm9sdW1lUmVxdWVzdBohLmNzaS52MS5Ob2RlUHVibGlzaFZvbHVtZVJlc3BvbnNlEl4KE05vZGVVbnB1Ymxpc2hWb2x1bWUSIi5jc2kudjEuTm9kZVVucHVibGlzaFZvbHVtZVJlcXVlc3QaIy5jc2kudjEuTm9kZVVucHVibGlzaFZvbHVtZVJlc3BvbnNlElsKEk5vZGVHZXRWb2x1bWVTdGF0cxIhLmNzaS52MS5Ob2RlR2V0Vm9sdW1lU3RhdHNSZXF1ZXN0GiIuY3NpLnYxLk5vZGVHZXRWb2x1bWVTdGF0c1Jlc3BvbnNlElUKEE5vZGVFeHBhbmRWb2x1bWUSHy5jc2kudjEuTm9kZUV4cGFuZFZvbHVtZVJlcXVlc3QaIC5jc2kudjEuTm9kZUV4cGFuZFZvbHVtZVJlc3BvbnNlEl4KE05vZGVHZXRDYXBhYmlsaXRpZXMSIi5jc2kudjEuTm9kZUdldENhcGFiaWxpdGllc1JlcXVlc3QaIy5jc2kudjEuTm9kZUdldENhcGFiaWxpdGllc1Jlc3BvbnNlEkYKC05vZGVHZXRJbmZvEhouY3NpLnYxLk5vZGVHZXRJbmZvUmVxdWVzdBobLmNzaS52MS5Ob2RlR2V0SW5mb1Jlc3BvbnNlYgZwcm90bzM", [file_google_protobuf_timestamp, file_google_protobuf_wrappers]);
 
 /**
  * @generated from message csi.v1.GetPluginInfoRequest
@@ -427,11 +428,15 @@ export const TopologyRequirementSchema: GenMessage<TopologyRequirement> = /*@__P
   messageDesc(file_csi, 10);
 
 /**
- * Its content says which snapshot or volume to copy; the driver only has to know that one was asked for.
+ * Without a snapshot it asks for the copy of a volume.
  *
  * @generated from message csi.v1.VolumeContentSource
  */
 export type VolumeContentSource = Message<"csi.v1.VolumeContentSource"> & {
+  /**
+   * @generated from field: csi.v1.VolumeContentSource.SnapshotSource snapshot = 1;
+   */
+  snapshot?: VolumeContentSource_SnapshotSource | undefined;
 };
 
 /**
@@ -440,6 +445,23 @@ export type VolumeContentSource = Message<"csi.v1.VolumeContentSource"> & {
  */
 export const VolumeContentSourceSchema: GenMessage<VolumeContentSource> = /*@__PURE__*/
   messageDesc(file_csi, 11);
+
+/**
+ * @generated from message csi.v1.VolumeContentSource.SnapshotSource
+ */
+export type VolumeContentSource_SnapshotSource = Message<"csi.v1.VolumeContentSource.SnapshotSource"> & {
+  /**
+   * @generated from field: string snapshot_id = 1;
+   */
+  snapshotId: string;
+};
+
+/**
+ * Describes the message csi.v1.VolumeContentSource.SnapshotSource.
+ * Use `create(VolumeContentSource_SnapshotSourceSchema)` to create a new message.
+ */
+export const VolumeContentSource_SnapshotSourceSchema: GenMessage<VolumeContentSource_SnapshotSource> = /*@__PURE__*/
+  messageDesc(file_csi, 11, 0);
 
 /**
  * @generated from message csi.v1.Volume
@@ -459,6 +481,11 @@ export type Volume = Message<"csi.v1.Volume"> & {
    * @generated from field: map<string, string> volume_context = 3;
    */
   volumeContext: { [key: string]: string };
+
+  /**
+   * @generated from field: csi.v1.VolumeContentSource content_source = 4;
+   */
+  contentSource?: VolumeContentSource | undefined;
 
   /**
    * @generated from field: repeated csi.v1.Topology accessible_topology = 5;
@@ -703,6 +730,11 @@ export enum ControllerServiceCapability_RPC_Type {
   CREATE_DELETE_VOLUME = 1,
 
   /**
+   * @generated from enum value: CREATE_DELETE_SNAPSHOT = 5;
+   */
+  CREATE_DELETE_SNAPSHOT = 5,
+
+  /**
    * @generated from enum value: EXPAND_VOLUME = 9;
    */
   EXPAND_VOLUME = 9,
@@ -764,6 +796,112 @@ export const ControllerExpandVolumeResponseSchema: GenMessage<ControllerExpandVo
   messageDesc(file_csi, 23);
 
 /**
+ * @generated from message csi.v1.CreateSnapshotRequest
+ */
+export type CreateSnapshotRequest = Message<"csi.v1.CreateSnapshotRequest"> & {
+  /**
+   * @generated from field: string source_volume_id = 1;
+   */
+  sourceVolumeId: string;
+
+  /**
+   * @generated from field: string name = 2;
+   */
+  name: string;
+};
+
+/**
+ * Describes the message csi.v1.CreateSnapshotRequest.
+ * Use `create(CreateSnapshotRequestSchema)` to create a new message.
+ */
+export const CreateSnapshotRequestSchema: GenMessage<CreateSnapshotRequest> = /*@__PURE__*/
+  messageDesc(file_csi, 24);
+
+/**
+ * @generated from message csi.v1.CreateSnapshotResponse
+ */
+export type CreateSnapshotResponse = Message<"csi.v1.CreateSnapshotResponse"> & {
+  /**
+   * @generated from field: csi.v1.Snapshot snapshot = 1;
+   */
+  snapshot?: Snapshot | undefined;
+};
+
+/**
+ * Describes the message csi.v1.CreateSnapshotResponse.
+ * Use `create(CreateSnapshotResponseSchema)` to create a new message.
+ */
+export const CreateSnapshotResponseSchema: GenMessage<CreateSnapshotResponse> = /*@__PURE__*/
+  messageDesc(file_csi, 25);
+
+/**
+ * @generated from message csi.v1.Snapshot
+ */
+export type Snapshot = Message<"csi.v1.Snapshot"> & {
+  /**
+   * @generated from field: int64 size_bytes = 1;
+   */
+  sizeBytes: bigint;
+
+  /**
+   * @generated from field: string snapshot_id = 2;
+   */
+  snapshotId: string;
+
+  /**
+   * @generated from field: string source_volume_id = 3;
+   */
+  sourceVolumeId: string;
+
+  /**
+   * @generated from field: google.protobuf.Timestamp creation_time = 4;
+   */
+  creationTime?: Timestamp | undefined;
+
+  /**
+   * @generated from field: bool ready_to_use = 5;
+   */
+  readyToUse: boolean;
+};
+
+/**
+ * Describes the message csi.v1.Snapshot.
+ * Use `create(SnapshotSchema)` to create a new message.
+ */
+export const SnapshotSchema: GenMessage<Snapshot> = /*@__PURE__*/
+  messageDesc(file_csi, 26);
+
+/**
+ * @generated from message csi.v1.DeleteSnapshotRequest
+ */
+export type DeleteSnapshotRequest = Message<"csi.v1.DeleteSnapshotRequest"> & {
+  /**
+   * @generated from field: string snapshot_id = 1;
+   */
+  snapshotId: string;
+};
+
+/**
+ * Describes the message csi.v1.DeleteSnapshotRequest.
+ * Use `create(DeleteSnapshotRequestSchema)` to create a new message.
+ */
+export const DeleteSnapshotRequestSchema: GenMessage<DeleteSnapshotRequest> = /*@__PURE__*/
+  messageDesc(file_csi, 27);
+
+/**
+ * @generated from message csi.v1.DeleteSnapshotResponse
+ */
+export type DeleteSnapshotResponse = Message<"csi.v1.DeleteSnapshotResponse"> & {
+};
+
+/**
+ * Describes the message csi.v1.DeleteSnapshotResponse.
+ * Use `create(DeleteSnapshotResponseSchema)` to create a new message.
+ */
+export const DeleteSnapshotResponseSchema: GenMessage<DeleteSnapshotResponse> = /*@__PURE__*/
+  messageDesc(file_csi, 28);
+
+/**
  * @generated from message csi.v1.NodeStageVolumeRequest
  */
 export type NodeStageVolumeRequest = Message<"csi.v1.NodeStageVolumeRequest"> & {
@@ -788,7 +926,7 @@ export type NodeStageVolumeRequest = Message<"csi.v1.NodeStageVolumeRequest"> & 
  * Use `create(NodeStageVolumeRequestSchema)` to create a new message.
  */
 export const NodeStageVolumeRequestSchema: GenMessage<NodeStageVolumeRequest> = /*@__PURE__*/
-  messageDesc(file_csi, 24);
+  messageDesc(file_csi, 29);
 
 /**
  * @generated from message csi.v1.NodeStageVolumeResponse
@@ -801,7 +939,7 @@ export type NodeStageVolumeResponse = Message<"csi.v1.NodeStageVolumeResponse"> 
  * Use `create(NodeStageVolumeResponseSchema)` to create a new message.
  */
 export const NodeStageVolumeResponseSchema: GenMessage<NodeStageVolumeResponse> = /*@__PURE__*/
-  messageDesc(file_csi, 25);
+  messageDesc(file_csi, 30);
 
 /**
  * @generated from message csi.v1.NodeUnstageVolumeRequest
@@ -823,7 +961,7 @@ export type NodeUnstageVolumeRequest = Message<"csi.v1.NodeUnstageVolumeRequest"
  * Use `create(NodeUnstageVolumeRequestSchema)` to create a new message.
  */
 export const NodeUnstageVolumeRequestSchema: GenMessage<NodeUnstageVolumeRequest> = /*@__PURE__*/
-  messageDesc(file_csi, 26);
+  messageDesc(file_csi, 31);
 
 /**
  * @generated from message csi.v1.NodeUnstageVolumeResponse
@@ -836,7 +974,7 @@ export type NodeUnstageVolumeResponse = Message<"csi.v1.NodeUnstageVolumeRespons
  * Use `create(NodeUnstageVolumeResponseSchema)` to create a new message.
  */
 export const NodeUnstageVolumeResponseSchema: GenMessage<NodeUnstageVolumeResponse> = /*@__PURE__*/
-  messageDesc(file_csi, 27);
+  messageDesc(file_csi, 32);
 
 /**
  * @generated from message csi.v1.NodePublishVolumeRequest
@@ -873,7 +1011,7 @@ export type NodePublishVolumeRequest = Message<"csi.v1.NodePublishVolumeRequest"
  * Use `create(NodePublishVolumeRequestSchema)` to create a new message.
  */
 export const NodePublishVolumeRequestSchema: GenMessage<NodePublishVolumeRequest> = /*@__PURE__*/
-  messageDesc(file_csi, 28);
+  messageDesc(file_csi, 33);
 
 /**
  * @generated from message csi.v1.NodePublishVolumeResponse
@@ -886,7 +1024,7 @@ export type NodePublishVolumeResponse = Message<"csi.v1.NodePublishVolumeRespons
  * Use `create(NodePublishVolumeResponseSchema)` to create a new message.
  */
 export const NodePublishVolumeResponseSchema: GenMessage<NodePublishVolumeResponse> = /*@__PURE__*/
-  messageDesc(file_csi, 29);
+  messageDesc(file_csi, 34);
 
 /**
  * @generated from message csi.v1.NodeUnpublishVolumeRequest
@@ -908,7 +1046,7 @@ export type NodeUnpublishVolumeRequest = Message<"csi.v1.NodeUnpublishVolumeRequ
  * Use `create(NodeUnpublishVolumeRequestSchema)` to create a new message.
  */
 export const NodeUnpublishVolumeRequestSchema: GenMessage<NodeUnpublishVolumeRequest> = /*@__PURE__*/
-  messageDesc(file_csi, 30);
+  messageDesc(file_csi, 35);
 
 /**
  * @generated from message csi.v1.NodeUnpublishVolumeResponse
@@ -921,7 +1059,7 @@ export type NodeUnpublishVolumeResponse = Message<"csi.v1.NodeUnpublishVolumeRes
  * Use `create(NodeUnpublishVolumeResponseSchema)` to create a new message.
  */
 export const NodeUnpublishVolumeResponseSchema: GenMessage<NodeUnpublishVolumeResponse> = /*@__PURE__*/
-  messageDesc(file_csi, 31);
+  messageDesc(file_csi, 36);
 
 /**
  * @generated from message csi.v1.NodeGetVolumeStatsRequest
@@ -943,7 +1081,7 @@ export type NodeGetVolumeStatsRequest = Message<"csi.v1.NodeGetVolumeStatsReques
  * Use `create(NodeGetVolumeStatsRequestSchema)` to create a new message.
  */
 export const NodeGetVolumeStatsRequestSchema: GenMessage<NodeGetVolumeStatsRequest> = /*@__PURE__*/
-  messageDesc(file_csi, 32);
+  messageDesc(file_csi, 37);
 
 /**
  * @generated from message csi.v1.NodeGetVolumeStatsResponse
@@ -960,7 +1098,7 @@ export type NodeGetVolumeStatsResponse = Message<"csi.v1.NodeGetVolumeStatsRespo
  * Use `create(NodeGetVolumeStatsResponseSchema)` to create a new message.
  */
 export const NodeGetVolumeStatsResponseSchema: GenMessage<NodeGetVolumeStatsResponse> = /*@__PURE__*/
-  messageDesc(file_csi, 33);
+  messageDesc(file_csi, 38);
 
 /**
  * @generated from message csi.v1.VolumeUsage
@@ -992,7 +1130,7 @@ export type VolumeUsage = Message<"csi.v1.VolumeUsage"> & {
  * Use `create(VolumeUsageSchema)` to create a new message.
  */
 export const VolumeUsageSchema: GenMessage<VolumeUsage> = /*@__PURE__*/
-  messageDesc(file_csi, 34);
+  messageDesc(file_csi, 39);
 
 /**
  * @generated from enum csi.v1.VolumeUsage.Unit
@@ -1018,7 +1156,7 @@ export enum VolumeUsage_Unit {
  * Describes the enum csi.v1.VolumeUsage.Unit.
  */
 export const VolumeUsage_UnitSchema: GenEnum<VolumeUsage_Unit> = /*@__PURE__*/
-  enumDesc(file_csi, 34, 0);
+  enumDesc(file_csi, 39, 0);
 
 /**
  * @generated from message csi.v1.NodeExpandVolumeRequest
@@ -1045,7 +1183,7 @@ export type NodeExpandVolumeRequest = Message<"csi.v1.NodeExpandVolumeRequest"> 
  * Use `create(NodeExpandVolumeRequestSchema)` to create a new message.
  */
 export const NodeExpandVolumeRequestSchema: GenMessage<NodeExpandVolumeRequest> = /*@__PURE__*/
-  messageDesc(file_csi, 35);
+  messageDesc(file_csi, 40);
 
 /**
  * @generated from message csi.v1.NodeExpandVolumeResponse
@@ -1062,7 +1200,7 @@ export type NodeExpandVolumeResponse = Message<"csi.v1.NodeExpandVolumeResponse"
  * Use `create(NodeExpandVolumeResponseSchema)` to create a new message.
  */
 export const NodeExpandVolumeResponseSchema: GenMessage<NodeExpandVolumeResponse> = /*@__PURE__*/
-  messageDesc(file_csi, 36);
+  messageDesc(file_csi, 41);
 
 /**
  * @generated from message csi.v1.NodeGetCapabilitiesRequest
@@ -1075,7 +1213,7 @@ export type NodeGetCapabilitiesRequest = Message<"csi.v1.NodeGetCapabilitiesRequ
  * Use `create(NodeGetCapabilitiesRequestSchema)` to create a new message.
  */
 export const NodeGetCapabilitiesRequestSchema: GenMessage<NodeGetCapabilitiesRequest> = /*@__PURE__*/
-  messageDesc(file_csi, 37);
+  messageDesc(file_csi, 42);
 
 /**
  * @generated from message csi.v1.NodeGetCapabilitiesResponse
@@ -1092,7 +1230,7 @@ export type NodeGetCapabilitiesResponse = Message<"csi.v1.NodeGetCapabilitiesRes
  * Use `create(NodeGetCapabilitiesResponseSchema)` to create a new message.
  */
 export const NodeGetCapabilitiesResponseSchema: GenMessage<NodeGetCapabilitiesResponse> = /*@__PURE__*/
-  messageDesc(file_csi, 38);
+  messageDesc(file_csi, 43);
 
 /**
  * @generated from message csi.v1.NodeServiceCapability
@@ -1115,7 +1253,7 @@ export type NodeServiceCapability = Message<"csi.v1.NodeServiceCapability"> & {
  * Use `create(NodeServiceCapabilitySchema)` to create a new message.
  */
 export const NodeServiceCapabilitySchema: GenMessage<NodeServiceCapability> = /*@__PURE__*/
-  messageDesc(file_csi, 39);
+  messageDesc(file_csi, 44);
 
 /**
  * @generated from message csi.v1.NodeServiceCapability.RPC
@@ -1132,7 +1270,7 @@ export type NodeServiceCapability_RPC = Message<"csi.v1.NodeServiceCapability.RP
  * Use `create(NodeServiceCapability_RPCSchema)` to create a new message.
  */
 export const NodeServiceCapability_RPCSchema: GenMessage<NodeServiceCapability_RPC> = /*@__PURE__*/
-  messageDesc(file_csi, 39, 0);
+  messageDesc(file_csi, 44, 0);
 
 /**
  * @generated from enum csi.v1.NodeServiceCapability.RPC.Type
@@ -1168,7 +1306,7 @@ export enum NodeServiceCapability_RPC_Type {
  * Describes the enum csi.v1.NodeServiceCapability.RPC.Type.
  */
 export const NodeServiceCapability_RPC_TypeSchema: GenEnum<NodeServiceCapability_RPC_Type> = /*@__PURE__*/
-  enumDesc(file_csi, 39, 0, 0);
+  enumDesc(file_csi, 44, 0, 0);
 
 /**
  * @generated from message csi.v1.NodeGetInfoRequest
@@ -1181,7 +1319,7 @@ export type NodeGetInfoRequest = Message<"csi.v1.NodeGetInfoRequest"> & {
  * Use `create(NodeGetInfoRequestSchema)` to create a new message.
  */
 export const NodeGetInfoRequestSchema: GenMessage<NodeGetInfoRequest> = /*@__PURE__*/
-  messageDesc(file_csi, 40);
+  messageDesc(file_csi, 45);
 
 /**
  * @generated from message csi.v1.NodeGetInfoResponse
@@ -1203,7 +1341,7 @@ export type NodeGetInfoResponse = Message<"csi.v1.NodeGetInfoResponse"> & {
  * Use `create(NodeGetInfoResponseSchema)` to create a new message.
  */
 export const NodeGetInfoResponseSchema: GenMessage<NodeGetInfoResponse> = /*@__PURE__*/
-  messageDesc(file_csi, 41);
+  messageDesc(file_csi, 46);
 
 /**
  * @generated from service csi.v1.Identity
@@ -1281,6 +1419,22 @@ export const Controller: GenService<{
     methodKind: "unary";
     input: typeof ControllerExpandVolumeRequestSchema;
     output: typeof ControllerExpandVolumeResponseSchema;
+  },
+  /**
+   * @generated from rpc csi.v1.Controller.CreateSnapshot
+   */
+  createSnapshot: {
+    methodKind: "unary";
+    input: typeof CreateSnapshotRequestSchema;
+    output: typeof CreateSnapshotResponseSchema;
+  },
+  /**
+   * @generated from rpc csi.v1.Controller.DeleteSnapshot
+   */
+  deleteSnapshot: {
+    methodKind: "unary";
+    input: typeof DeleteSnapshotRequestSchema;
+    output: typeof DeleteSnapshotResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_csi, 1);

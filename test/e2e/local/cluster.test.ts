@@ -13,6 +13,8 @@ import { run } from "../../../local/process/run.ts";
 import { waitFor } from "../../../local/process/wait.ts";
 import { ownCluster } from "./own-cluster.ts";
 
+// As in a shell that is set up for another Kubernetes: no program of the local one may go by it.
+process.env["KUBECONFIG"] = "/nowhere/kubeconfig";
 const cluster = ownCluster(`/var/lib/cnpg-ts/e2e-${process.pid}`);
 const { folders, kubectl } = cluster;
 const { volumes, loopFiles } = nodeFolders(folders, "node-1");
