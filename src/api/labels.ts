@@ -58,6 +58,8 @@ export const annotations = {
   backupAccepted: "cnpg-ts.dev/backupAccepted",
   /** Ours: on a Backup, how often it was begun anew because its pod went away. */
   backupRestarts: "cnpg-ts.dev/backupRestarts",
+  /** Ours: on a Cluster, the instance that is fenced for a cold snapshot, then name and UID of the Backup, parted by spaces. */
+  fencedForBackup: "cnpg-ts.dev/fencedForBackup",
   /** Ours: on a Cluster, JSON of its last rollout step (`RolloutNote`). */
   lastRollout: "cnpg-ts.dev/lastRollout",
   /** Seconds without a finished write after which a volume counts as dead; 0 = it is not probed. */

@@ -11,6 +11,7 @@ import type { Pooler } from "../api/generated/pooler.ts";
 import type { Publication } from "../api/generated/publication.ts";
 import type { ScheduledBackup } from "../api/generated/scheduledbackup.ts";
 import type { Subscription } from "../api/generated/subscription.ts";
+import type { VolumeSnapshot } from "../api/volume-snapshot.ts";
 import type { KubeObject, ResourceType } from "../ports/kube-api.ts";
 
 /** An object of a kind whose fields we only pass through. */
@@ -86,7 +87,7 @@ export const resources = {
     "customresourcedefinitions",
   ),
   podMonitors: namespaced<OpaqueObject>("monitoring.coreos.com", "v1", "PodMonitor", "podmonitors"),
-  volumeSnapshots: namespaced<OpaqueObject>("snapshot.storage.k8s.io", "v1", "VolumeSnapshot", "volumesnapshots"),
+  volumeSnapshots: namespaced<VolumeSnapshot>("snapshot.storage.k8s.io", "v1", "VolumeSnapshot", "volumesnapshots"),
   storageClasses: clusterScoped<OpaqueObject>("storage.k8s.io", "v1", "StorageClass", "storageclasses"),
   clusters: namespaced<Cluster>(cnpg, "v1", "Cluster", "clusters"),
   backups: namespaced<Backup>(cnpg, "v1", "Backup", "backups"),

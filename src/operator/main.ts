@@ -58,6 +58,7 @@ export async function runOperator(options: OperatorOptions, signal: AbortSignal)
     watchNamespaces: settings.watchNamespaces,
     operatorNamespace,
     sourceNames,
+    volumeSnapshots: facts.volumeSnapshots,
   });
   const rolloutSlots = new RolloutSlots({ clusters: stores.clusters, pods: stores.pods, clock });
   const uploads = new ManagerUploads({
@@ -193,6 +194,7 @@ export async function runOperator(options: OperatorOptions, signal: AbortSignal)
     logger,
     metrics,
     observer,
+    client: statusClient,
     exec: options.exec,
     hooks: async (stage, objects, stop) => {
       const { runBackupHooks } = await import("./plugins/backup-hooks.ts");

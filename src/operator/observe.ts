@@ -240,7 +240,8 @@ function observeCertificates(
   ]);
 }
 
-async function getOrUndefined<T>(read: Promise<T>): Promise<T | undefined> {
+/** `undefined` only where the API server says that there is no such object. */
+export async function getOrUndefined<T>(read: Promise<T>): Promise<T | undefined> {
   try {
     return await read;
   } catch (error) {

@@ -11,8 +11,10 @@ import type { OperatorIdentity } from "./operator-identity.ts";
 
 /** One request to the operator's part of an instance's interface. */
 export interface InstanceRequest {
-  method: "GET" | "POST";
+  method: "GET" | "POST" | "PUT";
   path: string;
+  /** Sent as JSON. */
+  body?: object;
   /** Bound for the whole call. @default - as for a status call */
   timeoutMs?: number;
 }
@@ -38,7 +40,7 @@ export interface StatusClientOptions {
 }
 
 /** An instance answered, and not with a success. */
-class RefusedCallError extends Error {
+export class RefusedCallError extends Error {
   override readonly name = "RefusedCallError";
   readonly body: string;
 
@@ -92,7 +94,8 @@ export function createStatusClient(options: StatusClientOptions): StatusClient {
     const { origin, pathname: path } = new URL(url);
     // The client's own bounds are for a status call; the signal is the bound of this one.
     const limits = { headersTimeout: timeoutMs, bodyTimeout: timeoutMs };
-    const answer = await request.call(dispatcher, { origin, path, method, signal: bound, ...limits });
+    const content = asked.body && { body: JSON.stringify(asked.body), headers: { "content-type": "application/json" } };
+    const answer = await request.call(dispatcher, { origin, path, method, signal: bound, ...limits, ...content });
     const body = await answer.body.text();
     if (answer.statusCode !== 200) throw new RefusedCallError(`${method} ${url} answered ${answer.statusCode}`, body);
     return body;

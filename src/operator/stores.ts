@@ -1,6 +1,7 @@
 import type { ConfigMap, Node, Secret } from "../api/generated/kubernetes.ts";
 import { labels } from "../api/labels.ts";
 import { defaultMonitoringName } from "../api/names.ts";
+import { snapshotAnnotations, type VolumeSnapshot } from "../api/volume-snapshot.ts";
 import { combineStores } from "../kube/combined-store.ts";
 import type { ListWatch } from "../kube/kube-client.ts";
 import { resources } from "../kube/resources.ts";
@@ -22,6 +23,8 @@ export interface OperatorStoresOptions {
   operatorNamespace: string;
   /** Names in the operator's namespace whose content is copied into those of clusters. */
   sourceNames: readonly string[];
+  /** Whether the API server knows VolumeSnapshots; else there is no store of them. @default false */
+  volumeSnapshots?: boolean;
 }
 
 /** Makes the stores and the parts of the program that fill them. */
@@ -72,6 +75,9 @@ export function createOperatorStores(options: OperatorStoresOptions) {
     failoverQuorums: store(resources.failoverQuorums),
     backups: store(resources.backups),
     scheduledBackups: store(resources.scheduledBackups),
+    ...(options.volumeSnapshots
+      ? { volumeSnapshots: store(resources.volumeSnapshots, { ...ofClusters, transform: slimSnapshot }) }
+      : {}),
   };
   return { stores, parts };
 }
@@ -97,6 +103,13 @@ function slimConfigMap(configMap: ConfigMap, sourceNames: readonly string[]): Co
   const name = configMap.metadata.name ?? "";
   if (name !== defaultMonitoringName && !sourceNames.includes(name)) delete configMap.data;
   return configMap;
+}
+
+function slimSnapshot(snapshot: VolumeSnapshot): VolumeSnapshot {
+  dropManagedFields(snapshot);
+  delete snapshot.metadata.annotations?.[snapshotAnnotations.clusterManifest];
+  delete snapshot.metadata.annotations?.[snapshotAnnotations.controlData];
+  return snapshot;
 }
 
 function slimNode(node: Node): Node {

@@ -1,8 +1,9 @@
+import type { BackupModeData, BackupModeRequest } from "../../api/backup-mode.ts";
 import { isBackupDone } from "../../api/backup-phases.ts";
 import { resources } from "../../kube/resources.ts";
 import { isKubeError } from "../../ports/kube-api.ts";
 import type { InstanceContext } from "../instance-context.ts";
-import { type BackupModeData, type BackupModeRequest, ModeSession } from "./mode-session.ts";
+import { ModeSession } from "./mode-session.ts";
 
 /** Why a request is not done; the codes are those of the reference. */
 export interface BackupModeFailure {

@@ -3,6 +3,7 @@ import type { Backup } from "../../api/generated/backup.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
 import type { BackupReport } from "../../api/pg-status.ts";
 import { resources } from "../../kube/resources.ts";
+import { withRecoveryWindow } from "../../plan/backup/recovery-window.ts";
 import {
   type BackupStart,
   backupCompleted,
@@ -19,7 +20,6 @@ import {
   isLeftRunning,
   lastBackupFailed,
   planBackupStart,
-  withRecoveryWindow,
 } from "../../plan/instance/backup.ts";
 import type { EventSink } from "../../ports/event-sink.ts";
 import type { Logger } from "../../ports/logger.ts";

@@ -1,4 +1,6 @@
 // One backup mode: PostgreSQL keeps a backup open in one session, while somebody else copies the volumes.
+
+import type { BackupModeData, BackupModeRequest } from "../../api/backup-mode.ts";
 import { roles } from "../../api/constants.ts";
 import { chooseArchiver } from "../../plan/instance/wal-sources.ts";
 import type { SqlSession } from "../../ports/sql-session.ts";
@@ -6,23 +8,6 @@ import { parseLsn } from "../../postgres/lsn.ts";
 import { formatWalSegment, walSegmentOfLsn } from "../../postgres/wal-name.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { waitForArchivedEnd } from "./archiving-ready.ts";
-
-/** What the operator asks for. */
-export interface BackupModeRequest {
-  backupName: string;
-  immediateCheckpoint: boolean;
-  waitForArchive: boolean;
-}
-
-/** How far it is, as the operator reads it; files are base64, what is empty is left out (reference: instance manager §6.4). */
-export interface BackupModeData {
-  backupName: string;
-  phase: "starting" | "started" | "closing" | "completed";
-  beginLSN?: string;
-  endLSN?: string;
-  labelFile?: string;
-  spcmapFile?: string;
-}
 
 /** Longest name of a slot, in bytes. */
 const slotNameLimit = 63;

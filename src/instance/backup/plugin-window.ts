@@ -1,4 +1,4 @@
-import { withRecoveryWindow } from "../../plan/instance/backup.ts";
+import { withRecoveryWindow } from "../../plan/backup/recovery-window.ts";
 import { readPluginWindow } from "../../plan/instance/plugin-window.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { instancePlugins } from "../plugins/instance-plugins.ts";

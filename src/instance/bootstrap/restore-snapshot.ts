@@ -48,8 +48,12 @@ export async function restoreSnapshot(
   }
   if (!cluster.spec.bootstrap?.recovery) throw new Error("spec.bootstrap.recovery is not set");
   const source = recoverySourceOf(cluster);
-  // Without an archive the folder starts as it is, by the WAL it came with.
-  if (source.kind === "none") return;
+  // Without an archive the folder starts as it is, by the WAL it came with, and on the timeline of its origin:
+  // in the origin's archive its segments would take the names of others.
+  if (source.kind === "none") {
+    await files.writeAtomic(paths.checkEmptyArchive, "", 0o600);
+    return;
+  }
   await writeDecoded(context, "backup_label", options.backupLabel);
   await writeDecoded(context, "tablespace_map", options.tablespaceMap);
   if (context.settings.pgWal !== undefined) await moveWalToVolume(context);

@@ -1,32 +1,27 @@
-import { backupPhases, isBackupDone } from "../../api/backup-phases.ts";
+import { isBackupDone } from "../../api/backup-phases.ts";
 import { enabledPlugins } from "../../api/cluster-facts.ts";
 import type { Backup } from "../../api/generated/backup.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
 import { annotations } from "../../api/labels.ts";
-import { resources } from "../../kube/resources.ts";
 import {
   type BackupDecision,
-  type BackupEvent,
-  type BackupStatus,
+  isTakingSnapshots,
   type ObservedBackup,
   planBackup,
 } from "../../plan/backup/plan-backup.ts";
+import { backupMethod } from "../../plan/backup/prerequisites.ts";
 import { type HookVerdict, hookPauseMs } from "../../plan/cluster/plugins.ts";
-import type { Clock } from "../../ports/clock.ts";
-import type { EventSink } from "../../ports/event-sink.ts";
-import type { KubeApi } from "../../ports/kube-api.ts";
 import type { Logger } from "../../ports/logger.ts";
 import { type ReconcileResult, TerminalError } from "../../runtime/controller.ts";
 import type { ClusterObserver } from "../observe.ts";
-import type { OperatorStores } from "../stores.ts";
-import { noteBackupFailed, noteBackupStarted } from "./cluster-condition.ts";
+import type { StatusClient } from "../status-client.ts";
+import { annotate, type BackupWriteOptions, fail, record, writeStatus } from "./backup-writes.ts";
+import { noteBackupStarted } from "./cluster-condition.ts";
+import { passOverSnapshots } from "./snapshot/snapshot-pass.ts";
 import type { BackupStarter } from "./start-backup.ts";
 
-export interface BackupReconcilerOptions {
-  api: KubeApi;
-  stores: OperatorStores;
-  events: EventSink;
-  clock: Clock;
+export interface BackupReconcilerOptions extends BackupWriteOptions {
+  client: Pick<StatusClient, "call">;
   observer: Pick<ClusterObserver, "poll">;
   starter: BackupStarter;
   /** The hooks of the cluster's plugins. */
@@ -71,7 +66,7 @@ async function observe(
     invalid: options.validate(backup),
     cluster,
     backups: options.stores.backups.list(backup.metadata.namespace),
-    instances: cluster ? await options.observer.poll(cluster, signal) : [],
+    instances: cluster && !isTakingSnapshots(backup) ? await options.observer.poll(cluster, signal) : [],
     start: options.starter.known(backup),
     volumeSnapshots: options.volumeSnapshots,
   };
@@ -113,6 +108,8 @@ async function execute(options: BackupReconcilerOptions, step: Step): Promise<Re
       if (decision.alias) record(options, backup, decision.alias);
       await fail(options, backup, cluster, decision.message, signal);
       return {};
+    case "snapshots":
+      return cluster ? await passOverSnapshots(options, { backup, cluster, signal }, logger) : {};
     case "start":
       return cluster ? await start(options, step, cluster, decision) : {};
   }
@@ -137,7 +134,9 @@ async function start(
   const started = await writeStatus(options, counted, { ...decision.status, error: undefined }, signal);
   for (const event of decision.events) record(options, started, event);
   await noteBackupStarted(options, cluster, signal);
-  return ask(options, step, cluster, started, decision.pod);
+  if (backupMethod(backup) !== "volumeSnapshot") return ask(options, step, cluster, started, decision.pod);
+  await runHooks(options, "post", { cluster, backup: started }, signal);
+  return passOverSnapshots(options, { backup: started, cluster, signal }, step.logger);
 }
 
 /** How soon an answer that did not come is asked for again, in milliseconds. */
@@ -173,21 +172,6 @@ async function ask(
   }
 }
 
-/** Notes something on the Backup; `decided`: only on the very version that was decided on. */
-async function annotate(
-  { api, stores }: BackupReconcilerOptions,
-  backup: Backup,
-  notes: Record<string, string>,
-  signal: AbortSignal,
-  version: "decided" | "any" = "any",
-): Promise<Backup> {
-  const { namespace = "", name = "", uid, resourceVersion } = backup.metadata;
-  const body = { metadata: { uid, annotations: notes, ...(version === "decided" ? { resourceVersion } : {}) } };
-  const written = await api.patch(resources.backups, { namespace, name }, { type: "merge", body }, { signal });
-  stores.backups.observeWrite(written);
-  return written;
-}
-
 async function runHooks(
   options: BackupReconcilerOptions,
   stage: "pre" | "post",
@@ -195,51 +179,4 @@ async function runHooks(
   signal: AbortSignal,
 ): Promise<HookVerdict | undefined> {
   return enabledPlugins(objects.cluster).length > 0 ? options.hooks(stage, objects, signal) : undefined;
-}
-
-async function fail(
-  options: BackupReconcilerOptions,
-  backup: Backup,
-  cluster: Cluster | undefined,
-  message: string,
-  signal: AbortSignal,
-): Promise<void> {
-  const reconciliationTerminatedAt = new Date(options.clock.now()).toISOString().replace(/\.\d+Z$/, "Z");
-  const status = { phase: backupPhases.failed, error: message, reconciliationTerminatedAt };
-  // The Cluster first: once the Backup has ended no pass comes back to it.
-  if (cluster) await noteBackupFailed(options, cluster, message, signal);
-  await writeStatus(options, backup, status, signal);
-  record(options, backup, { type: "Warning", reason: "Failed", message });
-}
-
-/** Writes only what differs, on the version that was decided on; `undefined` takes a field away. */
-async function writeStatus(
-  { api, stores }: BackupReconcilerOptions,
-  backup: Backup,
-  change: { [K in keyof BackupStatus]?: BackupStatus[K] | undefined },
-  signal: AbortSignal,
-): Promise<Backup> {
-  const before = (backup.status ?? {}) as Record<string, unknown>;
-  const patch = Object.fromEntries(
-    Object.entries(change)
-      .filter(([field, value]) => JSON.stringify(before[field]) !== JSON.stringify(value))
-      .map(([field, value]) => [field, value ?? null]),
-  );
-  if (Object.keys(patch).length === 0) return backup;
-  const { namespace = "", name = "", resourceVersion } = backup.metadata;
-  const body = { metadata: { resourceVersion }, status: patch };
-  const written = await api.patch(
-    resources.backups,
-    { namespace, name },
-    { type: "merge", body },
-    { subresource: "status", signal },
-  );
-  stores.backups.observeWrite(written);
-  return written;
-}
-
-function record({ events }: BackupReconcilerOptions, backup: Backup, event: BackupEvent): void {
-  const { namespace = "", name = "", uid = "" } = backup.metadata;
-  const target = { apiVersion: "postgresql.cnpg.io/v1", kind: "Backup", namespace, name, uid };
-  events.record(target, event);
 }

@@ -18,10 +18,12 @@ import { validateBackup, validateMadeBackups, validateScheduledBackup } from "..
 import { type FieldIssue, formatFieldIssue } from "../../schema/admission/field-issue.ts";
 import { keyOf } from "../cluster-controller.ts";
 import type { ClusterObserver } from "../observe.ts";
+import type { StatusClient } from "../status-client.ts";
 import type { OperatorStores } from "../stores.ts";
 import { untilAborted } from "../until-aborted.ts";
 import { createBackupReconciler } from "./backup-controller.ts";
 import { createScheduledBackupReconciler } from "./scheduled-backup-controller.ts";
+import { createSnapshotUpkeep, subscribeSnapshots } from "./snapshot/snapshot-upkeep.ts";
 import { createBackupStarter } from "./start-backup.ts";
 
 export interface BackupProgramsOptions {
@@ -34,6 +36,7 @@ export interface BackupProgramsOptions {
   logger: Logger;
   metrics: Metrics;
   observer: ClusterObserver;
+  client: Pick<StatusClient, "call">;
   exec: PodExec;
   hooks(
     stage: "pre" | "post",
@@ -50,6 +53,8 @@ export function createBackupPrograms(options: BackupProgramsOptions): Runnable[]
   const { stores, clock, logger, metrics } = options;
   const backups = createWorkQueue({ name: "backup", clock, metrics: metrics.forQueue("backup") });
   const schedules = createWorkQueue({ name: "scheduledbackup", clock, metrics: metrics.forQueue("scheduledbackup") });
+  const upkeep = createWorkQueue({ name: "snapshot-upkeep", clock, metrics: metrics.forQueue("snapshot-upkeep") });
+  const wakeBackup = (key: string) => backups.add(key);
   const starter = createBackupStarter(options.exec, options);
   const validate = (issues: readonly FieldIssue[]) =>
     issues.length === 0 ? null : issues.map(formatFieldIssue).join("; ");
@@ -74,11 +79,11 @@ export function createBackupPrograms(options: BackupProgramsOptions): Runnable[]
     {
       name: "backup watches",
       async run(stop) {
-        const stops = subscribe(
-          stores,
-          (key) => backups.add(key),
-          (key) => schedules.add(key),
-        );
+        const stops = [
+          ...subscribe(stores, wakeBackup, (key) => schedules.add(key)),
+          ...subscribeSnapshots(stores, wakeBackup, (key) => upkeep.add(key)),
+        ];
+        for (const cluster of stores.clusters.list()) upkeep.add(keyOf(cluster));
         for (const backup of stores.backups.list()) backups.add(keyOf(backup));
         for (const scheduled of stores.scheduledBackups.list()) schedules.add(keyOf(scheduled));
         await untilAborted(stop);
@@ -87,6 +92,11 @@ export function createBackupPrograms(options: BackupProgramsOptions): Runnable[]
     },
     controller("backup", backups, reconcileBackup),
     controller("scheduledbackup", schedules, reconcileSchedule),
+    controller(
+      "snapshot-upkeep",
+      upkeep,
+      createSnapshotUpkeep({ ...options, events: options.events.backups }, wakeBackup),
+    ),
   ];
 }
 

@@ -21,6 +21,12 @@ export function noteBackupStarted(deps: Deps, cluster: Cluster, signal: AbortSig
   return noteInStatus(deps, cluster, (status, now) => withCondition(status, condition, now), signal);
 }
 
+/** Notes in the Cluster that a backup is complete. */
+export function noteBackupSucceeded(deps: Deps, cluster: Cluster, signal: AbortSignal): Promise<void> {
+  const condition = { type, status: "True", reason: type, message: "Backup was successful" } as const;
+  return noteInStatus(deps, cluster, (status, now) => withCondition(status, condition, now), signal);
+}
+
 /** Notes in the Cluster that a backup failed. */
 export function noteBackupFailed(deps: Deps, cluster: Cluster, message: string, signal: AbortSignal): Promise<void> {
   const condition = { type, status: "False", reason: "LastBackupFailed", message } as const;
@@ -32,7 +38,8 @@ export function noteBackupFailed(deps: Deps, cluster: Cluster, message: string, 
   );
 }
 
-async function noteInStatus(
+/** Changes the status of the Cluster as it is now. */
+export async function noteInStatus(
   { api, stores, clock }: Deps,
   { metadata: { namespace = "", name = "" } }: Cluster,
   change: (status: ClusterStatus, now: Date) => ClusterStatus,

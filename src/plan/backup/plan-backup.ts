@@ -2,6 +2,7 @@ import { backupPhases, isBackupDone, isBackupExecuting } from "../../api/backup-
 import type { Backup } from "../../api/generated/backup.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
 import { annotations } from "../../api/labels.ts";
+import { parseFencing } from "../../api/markers.ts";
 import { imageMajor } from "../../postgres/image-version.ts";
 import type { PolledInstance } from "../cluster/observed.ts";
 import { formatSeconds } from "../cluster/timestamps.ts";
@@ -9,6 +10,8 @@ import { choosePod, containerId } from "./choose-pod.ts";
 import { judgeStart, type StartKnowledge } from "./judge-start.ts";
 import { backupMethod, findObstacle } from "./prerequisites.ts";
 import { findPredecessor } from "./queue.ts";
+import { fencedAlready, fenceHolder } from "./snapshot/fence.ts";
+import { isOnline } from "./snapshot/steps.ts";
 import { judgeStarted } from "./still-valid.ts";
 
 export type BackupStatus = NonNullable<Backup["status"]>;
@@ -39,6 +42,8 @@ export type BackupDecision =
   | { kind: "leave"; requeueAfterMs?: number; because: string; taken?: boolean }
   /** Its pod, which may not know of it, is to be told. */
   | { kind: "ask"; pod: string; because: string }
+  /** The operator is taking it itself: see `planSnapshots`. */
+  | { kind: "snapshots" }
   /** It can't be taken now. */
   | { kind: "wait"; status: Partial<BackupStatus>; event?: BackupEvent; requeueAfterMs: number; because: string }
   /** The definition is wrong; whoever mends it starts a new pass. */
@@ -80,14 +85,22 @@ export function planBackup(backup: Backup, observed: ObservedBackup, now: Date):
       message: "WAL archiving does not work: see the condition ContinuousArchiving of the cluster",
     };
   }
+  if (isTakingSnapshots(backup)) return { kind: "snapshots" };
   if (isBackupExecuting(phase)) return planStarted(backup, cluster, observed, now);
-  if (phase === backupPhases.finalizing) return { kind: "fail", message: noSnapshots };
+  if (phase === backupPhases.finalizing)
+    return { kind: "fail", message: "only backups by volume snapshots can be finalized" };
   const predecessor = findPredecessor(backup, observed.backups);
   if (predecessor) {
     const because = `backup ${predecessor.metadata.name} of the same cluster comes first`;
     return wait(pauses.others, because);
   }
   return planStart(backup, cluster, observed, now, []);
+}
+
+/** Whether it is a backup by volume snapshots between its start and its end. */
+export function isTakingSnapshots(backup: Backup): boolean {
+  const phase = backup.status?.phase;
+  return backupMethod(backup) === "volumeSnapshot" && (isBackupExecuting(phase) || phase === backupPhases.finalizing);
 }
 
 /** Whether an instance manager takes it that is not ours; one that is silent may be. */
@@ -100,7 +113,6 @@ function isOfAnother(backup: Backup, instances: readonly PolledInstance[]): bool
 const restartLimit = 3;
 
 function planStarted(backup: Backup, cluster: Cluster, observed: ObservedBackup, now: Date): BackupDecision {
-  if (backupMethod(backup) === "volumeSnapshot") return { kind: "fail", message: noSnapshots };
   const validity = judgeStarted(backup, cluster, observed.instances);
   if (validity.kind !== "running" && isEndedByItsPod(backup, observed.instances)) {
     const because = `${backup.status?.instanceID?.podName} looks in the archive what became of it`;
@@ -169,9 +181,6 @@ function countRestarts(backup: Backup): number {
   return Number.isNaN(count) || count < 0 ? 0 : count;
 }
 
-const noSnapshots =
-  "backups by volume snapshots are not supported by this operator: use method plugin or barmanObjectStore";
-
 function planStart(
   backup: Backup,
   cluster: Cluster,
@@ -180,13 +189,19 @@ function planStart(
   events: readonly BackupEvent[],
 ): BackupDecision {
   const method = backupMethod(backup);
-  if (method === "volumeSnapshot") return { kind: "fail", message: noSnapshots };
+  const online = isOnline(backup, cluster);
+  const holder = fenceHolder(cluster);
+  if (holder) return wait(pauses.others, `the fence of backup ${holder.name} is being lifted`);
+  if (method === "volumeSnapshot" && !online && parseFencing(cluster).kind !== "none") {
+    return { kind: "fail", message: fencedAlready };
+  }
   const choice = choosePod(backup, cluster, observed.instances);
   if (choice.kind === "none") {
     return wait(pauses.pod, choice.reason, { type: "Warning", reason: choice.event, message: choice.reason });
   }
   const { instance } = choice;
   const major = imageMajor(cluster.status?.image ?? "");
+  const { name = "" } = backup.metadata;
   const status: Partial<BackupStatus> = {
     phase: backupPhases.started,
     method,
@@ -197,6 +212,7 @@ function planStart(
     },
     reconciliationStartedAt: formatSeconds(now),
     ...(major === undefined ? {} : { majorVersion: major }),
+    ...(method === "volumeSnapshot" ? { backupId: name, backupName: name, startedAt: formatSeconds(now), online } : {}),
   };
   const message = `Starting backup for cluster ${cluster.metadata.name}`;
   const starting: BackupEvent = { type: "Normal", reason: "Starting", message };

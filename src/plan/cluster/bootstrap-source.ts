@@ -3,6 +3,7 @@ import type { Backup } from "../../api/generated/backup.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
 import type { TypedLocalObjectReference } from "../../api/generated/kubernetes.ts";
 import { annotations, labels } from "../../api/labels.ts";
+import { snapshotAnnotations } from "../../api/volume-snapshot.ts";
 import type { PvcSources } from "../../build/pvcs.ts";
 import type { EndpointCa } from "../../build/recovery-ca.ts";
 import type { ByName, ObservedCluster, ObservedSnapshot } from "./observed.ts";
@@ -135,6 +136,12 @@ function chooseSnapshots(
     if (!metadata) return incoherent(`VolumeSnapshot ${source.name} does not exist`);
     if (shown && shown !== role) {
       return incoherent(`VolumeSnapshot ${source.name} holds ${shown} and cannot be used for ${role}`);
+    }
+    if (marks[snapshotAnnotations.backupUid] && !marks[snapshotAnnotations.backupEndTime]) {
+      return incoherent(
+        `VolumeSnapshot ${source.name} is of a backup that is not completed: wait for Backup ${marks[labels.backupName]}, ` +
+          `or remove the annotation ${snapshotAnnotations.backupUid} to use what may be inconsistent`,
+      );
     }
     names.add(marks[labels.backupName] ?? "");
   }

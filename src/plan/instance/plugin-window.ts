@@ -1,7 +1,7 @@
 import type { Backup } from "../../api/generated/backup.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
 import { parseWalSegment } from "../../postgres/wal-name.ts";
-import type { MethodWindow } from "./backup.ts";
+import type { MethodWindow } from "../backup/recovery-window.ts";
 
 /** Names by which the barman-cloud plugin measures what can be restored, in seconds since the epoch; 0 = nothing. */
 const first = "barman_cloud_cloudnative_pg_io_first_recoverability_point";

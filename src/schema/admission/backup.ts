@@ -1,5 +1,6 @@
 import type { Backup } from "../../api/generated/backup.ts";
 import type { ScheduledBackup } from "../../api/generated/scheduledbackup.ts";
+import { deadlineAnnotations } from "../../api/volume-snapshot.ts";
 import { checkSchedule, countScheduleFields } from "./cron-syntax.ts";
 import { type FieldIssue, formatFieldIssue, invalid } from "./field-issue.ts";
 import { when } from "./rule.ts";
@@ -10,8 +11,6 @@ export interface BackupAdmission {
   /** Whether the API server knows VolumeSnapshots. */
   volumeSnapshots: boolean;
 }
-
-const deadlineAnnotation = "cnpg.io/volumeSnapshotDeadline";
 
 /** What is wrong with a Backup. */
 export function validateBackup(backup: Backup, admission: BackupAdmission): FieldIssue[] {
@@ -98,9 +97,11 @@ function checkPluginName({ method, pluginConfiguration }: Backup["spec"] | Sched
 }
 
 function checkDeadline(object: { metadata: { annotations?: Record<string, string> } }): FieldIssue[] {
-  const value = object.metadata.annotations?.[deadlineAnnotation];
-  return when(
-    value !== undefined && !/^[+-]?\d+$/.test(value),
-    invalid(`metadata.annotations.${deadlineAnnotation}`, value, "must be an integer"),
-  );
+  return deadlineAnnotations.flatMap((key) => {
+    const value = object.metadata.annotations?.[key];
+    return when(
+      value !== undefined && !/^[+-]?\d+$/.test(value),
+      invalid(`metadata.annotations.${key}`, value, "must be an integer"),
+    );
+  });
 }

@@ -62,13 +62,17 @@ export function recoveredFrom(
 }
 
 /** Takes a base backup by the plugin; gives the completed Backup, and throws the reason of a failed one. */
-export async function takeBackup(cluster: { namespace: string; name: string }, name: string): Promise<Backup> {
+export async function takeBackup(
+  cluster: { namespace: string; name: string },
+  name: string,
+  spec: Partial<Backup["spec"]> = { method: "plugin", pluginConfiguration: { name: plugin } },
+): Promise<Backup> {
   const { namespace } = cluster;
   await apply({
     apiVersion: "postgresql.cnpg.io/v1",
     kind: "Backup",
     metadata: { namespace, name },
-    spec: { cluster: { name: cluster.name }, method: "plugin", pluginConfiguration: { name: plugin } },
+    spec: { cluster: { name: cluster.name }, ...spec },
   });
   const read = () => getObject<Backup>(namespace, "backups.postgresql.cnpg.io", name);
   const backup = await waitFor(

@@ -184,7 +184,7 @@ describe("planBackup", () => {
       "the container of pod c-3 was replaced",
     ],
     ["it could not archive", { phase: "walArchivingFailing" }, {}, "WAL archiving does not work"],
-    ["another operator was about to finish its snapshots", { phase: "finalizing" }, {}, "volume snapshots"],
+    ["it is in a phase that its method does not have", { phase: "finalizing" }, {}, "volume snapshots"],
   ])("a Backup that began fails when %s", (_name, status, fields, message) => {
     const decision = planBackup(aBackup({}, { ...started(), ...status }), seen(fields), now);
     expect(decision).toMatchObject({ kind: "fail", message: expect.stringContaining(message) });
@@ -238,11 +238,38 @@ describe("planBackup", () => {
     expect(again()).toMatchObject({ kind: "fail", message: expect.stringContaining("begun anew 3 times") });
   });
 
-  it("a snapshot that another operator began fails with the reason", () => {
+  it("snapshots that have begun are a plan of their own", () => {
     const backup = aBackup({ method: "volumeSnapshot" }, started());
     const cluster = aCluster({ backup: { volumeSnapshot: {} } });
     const decision = planBackup(backup, seen({ cluster, volumeSnapshots: true }), now);
-    expect(decision).toMatchObject({ kind: "fail", message: expect.stringContaining("not supported") });
+    expect(decision).toEqual({ kind: "snapshots" });
+  });
+
+  const fence = { "cnpg.io/fencedInstances": '["c-2"]' };
+  it.each<[string, Partial<Backup["spec"]>, Record<string, string>, object]>([
+    [
+      "are cold where the Cluster says so",
+      {},
+      {},
+      { kind: "start", status: { online: false, backupId: "b", backupName: "b" } },
+    ],
+    [
+      "are hot where the Backup says so, fence or not",
+      { online: true },
+      fence,
+      { kind: "start", status: { online: true } },
+    ],
+    ["that are cold leave a person's fence alone", {}, fence, { kind: "fail" }],
+    [
+      "wait for the fence of the last ones to go",
+      {},
+      { ...fence, "cnpg-ts.dev/fencedForBackup": "c-2 a uid-a" },
+      { kind: "wait" },
+    ],
+  ])("snapshots %s", (_name, spec, notes, decision) => {
+    const cluster = aCluster({ backup: { volumeSnapshot: { online: false } } }, notes);
+    const backup = aBackup({ method: "volumeSnapshot", ...spec });
+    expect(planBackup(backup, seen({ cluster, volumeSnapshots: true }), now)).toMatchObject(decision);
   });
 
   const at = (secondsAgo: number) => ({

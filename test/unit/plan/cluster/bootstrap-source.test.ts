@@ -3,6 +3,7 @@ import type { Backup } from "../../../../src/api/generated/backup.ts";
 import type { Cluster } from "../../../../src/api/generated/cluster.ts";
 import { phases } from "../../../../src/api/phases.ts";
 import { chooseBootstrapSource } from "../../../../src/plan/cluster/bootstrap-source.ts";
+import type { ObservedSnapshot } from "../../../../src/plan/cluster/observed.ts";
 import { planCluster } from "../../../../src/plan/cluster/plan-cluster.ts";
 import { aCluster, aSettledObservation, now, stepsOf, volumesOf } from "./fixtures.ts";
 
@@ -113,7 +114,11 @@ describe("where a first primary's data comes from", () => {
     });
     const mixed = new Map([...both, ["s-wal", snapshot("s-wal", "PG_WAL", "other")] as const]);
     const swapped = new Map([...both, ["s-wal", snapshot("s-wal", "PG_DATA")] as const]);
-    for (const recoverySnapshots of [mixed, swapped, new Map()]) {
+    const annotations = { "cnpg-ts.dev/backupUID": "uid" };
+    const unfinished = new Map<string, ObservedSnapshot>(both).set("s-data", {
+      metadata: { ...snapshot("s-data", "PG_DATA").metadata, annotations },
+    });
+    for (const recoverySnapshots of [mixed, swapped, unfinished, new Map()]) {
       expect(chooseBootstrapSource(cluster, { backups: known, recoverySnapshots })).toMatchObject({
         kind: "blocked",
         requeueAfterMs: 5_000,

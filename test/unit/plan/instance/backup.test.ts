@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { Backup } from "../../../../src/api/generated/backup.ts";
 import type { Cluster } from "../../../../src/api/generated/cluster.ts";
+import { withRecoveryWindow } from "../../../../src/plan/backup/recovery-window.ts";
 import {
   backupCompleted,
   backupFailed,
@@ -9,7 +10,6 @@ import {
   inTreeWaiting,
   planBackupStart,
   staleInTreeBackups,
-  withRecoveryWindow,
 } from "../../../../src/plan/instance/backup.ts";
 
 const configuration = { destinationPath: "s3://b/", data: { encryption: "AES256" as const } };
