@@ -109,7 +109,7 @@ async function execute(options: BackupReconcilerOptions, step: Step): Promise<Re
       await fail(options, backup, cluster, decision.message, signal);
       return {};
     case "snapshots":
-      return cluster ? await passOverSnapshots(options, { backup, cluster, signal }, logger) : {};
+      return await passOverSnapshots(options, { backup, cluster, signal }, logger);
     case "start":
       return cluster ? await start(options, step, cluster, decision) : {};
   }
@@ -136,7 +136,8 @@ async function start(
   await noteBackupStarted(options, cluster, signal);
   if (backupMethod(backup) !== "volumeSnapshot") return ask(options, step, cluster, started, decision.pod);
   await runHooks(options, "post", { cluster, backup: started }, signal);
-  return passOverSnapshots(options, { backup: started, cluster, signal }, step.logger);
+  // The next pass sees the Cluster as it was just written.
+  return { requeueAfterMs: 1 };
 }
 
 /** How soon an answer that did not come is asked for again, in milliseconds. */

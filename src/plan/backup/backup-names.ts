@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 
 /** Longest value of a label, and longest name of an object, in characters. */
-const labelLimit = 63;
+export const labelLimit = 63;
 const nameLimit = 253;
 
 /** Value of the label by which the children of a ScheduledBackup are found: its name, cut where a label can't hold it. */

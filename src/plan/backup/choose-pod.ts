@@ -4,6 +4,7 @@ import type { Pod } from "../../api/generated/kubernetes.ts";
 import { sortInstances } from "../cluster/election.ts";
 import type { AnsweredInstance, PolledInstance } from "../cluster/observed.ts";
 import { postgresContainer } from "../cluster/pods.ts";
+import { isOnline } from "./snapshot/steps.ts";
 
 /** The pod a backup is taken from, or why none is there now. */
 export type PodChoice =
@@ -26,7 +27,10 @@ export function choosePod(backup: Backup, cluster: Cluster, instances: readonly 
     return { kind: "none", event: "FindingPod", reason: "the cluster has no primary or no image yet" };
   }
   const fit = instances.filter((it) => runsImage(it.pod, image));
-  if (backupTarget(backup, cluster) === "prefer-standby") {
+  // A standby's backup ends where its control file says, and that is cut before the tablespaces are (ADR 0018).
+  const needsPrimary =
+    backup.spec.method === "volumeSnapshot" && isOnline(backup, cluster) && (cluster.spec.tablespaces ?? []).length > 0;
+  if (backupTarget(backup, cluster) === "prefer-standby" && !needsPrimary) {
     const standby = sortInstances(fit).find(
       (it): it is AnsweredInstance =>
         it.kind === "answered" &&

@@ -2,7 +2,6 @@ import { backupPhases, isBackupDone, isBackupExecuting } from "../../api/backup-
 import type { Backup } from "../../api/generated/backup.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
 import { annotations } from "../../api/labels.ts";
-import { parseFencing } from "../../api/markers.ts";
 import { imageMajor } from "../../postgres/image-version.ts";
 import type { PolledInstance } from "../cluster/observed.ts";
 import { formatSeconds } from "../cluster/timestamps.ts";
@@ -10,7 +9,8 @@ import { choosePod, containerId } from "./choose-pod.ts";
 import { judgeStart, type StartKnowledge } from "./judge-start.ts";
 import { backupMethod, findObstacle } from "./prerequisites.ts";
 import { findPredecessor } from "./queue.ts";
-import { fencedAlready, fenceHolder } from "./snapshot/fence.ts";
+import { fenceHolder } from "./snapshot/fence.ts";
+import { postponeCold, refuseSnapshots } from "./snapshot/start.ts";
 import { isOnline } from "./snapshot/steps.ts";
 import { judgeStarted } from "./still-valid.ts";
 
@@ -67,6 +67,8 @@ export function planBackup(backup: Backup, observed: ObservedBackup, now: Date):
     const status = { phase: backupPhases.invalid, error: observed.invalid };
     return { kind: "refuse", status, because: observed.invalid };
   }
+  // What is cut is a good backup, whatever becomes of its cluster.
+  if (phase === backupPhases.finalizing && isTakingSnapshots(backup)) return { kind: "snapshots" };
   const { cluster } = observed;
   if (!cluster) {
     const message = `Unknown cluster ${backup.spec.cluster.name}, will retry in 30 seconds`;
@@ -192,14 +194,16 @@ function planStart(
   const online = isOnline(backup, cluster);
   const holder = fenceHolder(cluster);
   if (holder) return wait(pauses.others, `the fence of backup ${holder.name} is being lifted`);
-  if (method === "volumeSnapshot" && !online && parseFencing(cluster).kind !== "none") {
-    return { kind: "fail", message: fencedAlready };
-  }
+  const refusal = method === "volumeSnapshot" && refuseSnapshots(backup, cluster);
+  if (refusal) return { kind: "fail", message: refusal };
   const choice = choosePod(backup, cluster, observed.instances);
   if (choice.kind === "none") {
     return wait(pauses.pod, choice.reason, { type: "Warning", reason: choice.event, message: choice.reason });
   }
   const { instance } = choice;
+  const delay =
+    method === "volumeSnapshot" && !online && postponeCold(backup, cluster, instance, observed.backups, now);
+  if (delay) return wait(pauses.others, delay, { type: "Warning", reason: "BackupPending", message: delay });
   const major = imageMajor(cluster.status?.image ?? "");
   const { name = "" } = backup.metadata;
   const status: Partial<BackupStatus> = {

@@ -3,6 +3,7 @@ import type { Backup } from "../../api/generated/backup.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
 import type { ScheduledBackup } from "../../api/generated/scheduledbackup.ts";
 import { annotations, labels } from "../../api/labels.ts";
+import { deadlineAnnotations } from "../../api/volume-snapshot.ts";
 import { formatSeconds } from "../cluster/timestamps.ts";
 import { scheduledBackupName, scheduleLabel } from "./backup-names.ts";
 import type { BackupEvent } from "./plan-backup.ts";
@@ -140,7 +141,7 @@ function buildBackup(scheduled: ScheduledBackup, cluster: Cluster | undefined, s
   const { metadata, spec } = scheduled;
   const { schedule: _, suspend: __, immediate: ___, backupOwnerReference: ____, ...copied } = spec;
   const owner = ownerOf(scheduled, cluster);
-  const deadline = metadata.annotations?.[deadlineAnnotation];
+  const deadline = deadlineAnnotations.map((key) => metadata.annotations?.[key]).find((it) => it !== undefined);
   return {
     apiVersion: "postgresql.cnpg.io/v1",
     kind: "Backup",
@@ -152,14 +153,12 @@ function buildBackup(scheduled: ScheduledBackup, cluster: Cluster | undefined, s
         [scheduledBackupLabels.immediate]: String(immediate),
         [scheduledBackupLabels.scheduledBackup]: scheduleLabel(metadata.name ?? ""),
       },
-      ...(deadline === undefined ? {} : { annotations: { [deadlineAnnotation]: deadline } }),
+      ...(deadline === undefined ? {} : { annotations: { [deadlineAnnotations[0]]: deadline } }),
       ...(owner ? { ownerReferences: [owner] } : {}),
     },
     spec: copied,
   };
 }
-
-const deadlineAnnotation = "cnpg.io/volumeSnapshotDeadline";
 
 function ownerOf(scheduled: ScheduledBackup, cluster: Cluster | undefined) {
   const owner = { self: scheduled, cluster, none: undefined }[scheduled.spec.backupOwnerReference ?? "none"];

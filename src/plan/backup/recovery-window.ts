@@ -12,7 +12,7 @@ export interface MethodWindow {
 export function withRecoveryWindow(status: ClusterStatus, window: MethodWindow): ClusterStatus {
   const replaced = (before: Record<string, string> | undefined, ms: number | undefined) => {
     const { [window.method]: _old, ...others } = before ?? {};
-    return ms === undefined ? others : { ...others, [window.method]: formatSeconds(new Date(ms)) };
+    return ms === undefined ? others : { ...before, [window.method]: formatSeconds(new Date(ms)) };
   };
   const first = replaced(status.firstRecoverabilityPointByMethod, window.firstRecoverabilityPointMs);
   const last = replaced(status.lastSuccessfulBackupByMethod, window.lastSuccessfulBackupMs);

@@ -65,6 +65,12 @@ function chooseRecovery(
   if (backup && method === "volumeSnapshot" && !snapshots) {
     return blocked(`Backup "${recovery.backup?.name}" names no snapshot of a data volume`);
   }
+  if (snapshots && !recovery.source && lacksWal(snapshots, observed.recoverySnapshots)) {
+    return incoherent(
+      "tablespaces in hot snapshots are newer than the WAL on the data volume: " +
+        "recover by spec.bootstrap.recovery.volumeSnapshots with the archive as source",
+    );
+  }
   if (snapshots) return chooseSnapshots(snapshots, observed.recoverySnapshots ?? new Map(), endpointCa);
   if (backup || recovery.source) return { kind: "archive", endpointCa };
   return blocked("spec.bootstrap.recovery names nothing to recover from: set backup, source or volumeSnapshots");
@@ -116,6 +122,15 @@ function snapshotsOf(backup: Backup): SnapshotSet | undefined {
         }
       : {}),
   };
+}
+
+/** PostgreSQL would start on them all the same, and not notice. */
+function lacksWal(
+  { storage, walStorage, tablespaceStorage = {} }: SnapshotSet,
+  snapshots: ByName<ObservedSnapshot> | undefined,
+): boolean {
+  const isHot = Boolean(snapshots?.get(storage.name)?.metadata.annotations?.[annotations.backupLabelFile]);
+  return isHot && !walStorage && Object.keys(tablespaceStorage).length > 0;
 }
 
 function chooseSnapshots(

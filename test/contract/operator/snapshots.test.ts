@@ -168,3 +168,12 @@ it("counts snapshots for as long as they are there, and never for a new Backup o
   await world.api.delete(resources.volumeSnapshots, key(name));
   await eventually(firstPoint).toBeUndefined();
 });
+
+it("completes snapshots that were cut before their cluster was deleted", async () => {
+  const name = await beginCold(1);
+  await setSnapshots(name, cut);
+  await eventually(() => status(name)).toMatchObject({ phase: "finalizing" });
+  await withoutOperator(() => world.api.delete(resources.clusters, key(name)));
+  await setSnapshots(name, { readyToUse: true });
+  await eventually(() => status(name)).toMatchObject({ phase: "completed" });
+});

@@ -5,7 +5,7 @@ import { annotations } from "../../../api/labels.ts";
 import { resources } from "../../../kube/resources.ts";
 import { judgeRetry } from "../../../plan/backup/snapshot/deadline.ts";
 import { planSnapshots, snapshotNames } from "../../../plan/backup/snapshot/plan-snapshots.ts";
-import { isOnline, type SnapshotStep, type SnapshotView } from "../../../plan/backup/snapshot/steps.ts";
+import { isOnline, type ObservedSnapshots, type SnapshotStep } from "../../../plan/backup/snapshot/steps.ts";
 import { isKubeError } from "../../../ports/kube-api.ts";
 import type { Logger } from "../../../ports/logger.ts";
 import type { ReconcileResult } from "../../../runtime/controller.ts";
@@ -20,7 +20,8 @@ type Options = BackupWriteOptions & InstanceCallOptions;
 
 interface Pass {
   backup: Backup;
-  cluster: Cluster;
+  /** `undefined` when it is gone, and only the storage is waited for. */
+  cluster: Cluster | undefined;
   call: InstanceCall;
   signal: AbortSignal;
 }
@@ -35,7 +36,10 @@ export async function passOverSnapshots(
   logger: Logger,
 ): Promise<ReconcileResult> {
   const { backup, cluster } = about;
-  const pass = { ...about, call: callsTo(options, cluster, backup.status?.instanceID?.podName ?? "") };
+  const call = cluster
+    ? callsTo(options, cluster, backup.status?.instanceID?.podName ?? "")
+    : () => Promise.reject(new Error("the cluster is gone"));
+  const pass = { ...about, call };
   const step = planSnapshots(await observe(options, pass));
   logger.debug("Snapshots decided", { step: step.kind, because: "because" in step ? step.because : "" });
   await execute(options, pass, step);
@@ -45,7 +49,7 @@ export async function passOverSnapshots(
 async function observe(
   { api, stores, clock }: Options,
   { backup, cluster, call, signal }: Pass,
-): Promise<SnapshotView> {
+): Promise<ObservedSnapshots> {
   const { namespace = "" } = backup.metadata;
   const pod = stores.pods.get({ namespace, name: backup.status?.instanceID?.podName ?? "" });
   // Not from the store: it may be behind, and lacks a stranger's snapshot of the same name.
@@ -59,7 +63,8 @@ async function observe(
     needsInstance && isOnline(backup, cluster) ? await askBackupMode(call, { method: "GET" }, signal) : unasked;
   const control = needsInstance ? await observeControlData(call, signal) : unasked;
   const claims = stores.persistentVolumeClaims.list(namespace);
-  return { backup, cluster, pod, claims, snapshots, mode, control, now: new Date(clock.now()) };
+  const primaryPod = stores.pods.get({ namespace, name: cluster?.status?.currentPrimary ?? "" });
+  return { backup, cluster, pod, primaryPod, claims, snapshots, mode, control, now: new Date(clock.now()) };
 }
 
 async function execute(options: Options, pass: Pass, step: SnapshotStep): Promise<void> {
@@ -81,7 +86,7 @@ async function execute(options: Options, pass: Pass, step: SnapshotStep): Promis
       if (isOnline(backup, cluster)) await askBackupMode(call, stop, signal);
       return;
     case "fence": {
-      await annotateCluster(options, cluster, step.annotations, signal);
+      if (cluster) await annotateCluster(options, cluster, step.annotations, signal);
       const message = `Fencing Pod ${backup.status?.instanceID?.podName}`;
       return record(options, backup, { type: "Normal", reason: "FencePod", message });
     }
@@ -141,7 +146,7 @@ async function advance(options: Options, pass: Pass, step: SnapshotStep & { kind
   }
   const isComplete = step.status.phase === backupPhases.completed;
   // The Cluster first: once the Backup has ended no pass comes back to it.
-  if (isComplete) {
+  if (isComplete && cluster) {
     await noteSnapshotWindow(options, cluster, signal);
     await noteBackupSucceeded(options, cluster, signal);
   }

@@ -5,6 +5,7 @@ import type { ExpectedSnapshot } from "../../../build/volume-snapshots.ts";
 import { parseControlData } from "../../../postgres/control-data.ts";
 import { parseLsn } from "../../../postgres/lsn.ts";
 import { formatWalSegment, walSegmentOfLsn } from "../../../postgres/wal-name.ts";
+import { findCondition } from "../../cluster/conditions.ts";
 import { finalize, planCut } from "./cut.ts";
 import type { SnapshotStep, SnapshotView } from "./steps.ts";
 
@@ -16,7 +17,8 @@ export function planHot(view: SnapshotView, expected: readonly ExpectedSnapshot[
   const { backup, cluster, mode } = view;
   const { name: backupName = "", annotations: notes } = backup.metadata;
   const instance = backup.status?.instanceID?.podName;
-  if (mode.kind === "busy") return { kind: "wait", because: `${instance} waits for a checkpoint or for the archive` };
+  const checkpoint: SnapshotStep = { kind: "wait", because: `${instance} waits for a checkpoint` };
+  if (mode.kind === "busy") return view.snapshots.length === 0 ? checkpoint : waitForWal(view);
   if (mode.kind === "unknown") return { kind: "retry", because: `${instance} does not answer: ${mode.reason}` };
   // Until then, what the instance tells under this name is of an earlier Backup.
   if (
@@ -31,7 +33,7 @@ export function planHot(view: SnapshotView, expected: readonly ExpectedSnapshot[
   if (mode.data.backupName !== backupName) return broken("was lost, as by a restart: take a new backup");
   if (mode.error !== undefined) return broken(`failed: ${mode.error}`);
   const { phase } = mode.data;
-  if (phase === "starting") return { kind: "wait", because: `${instance} waits for a checkpoint` };
+  if (phase === "starting") return checkpoint;
   for (const [at, role] of cuttingOrder.entries()) {
     const step = planCut(
       view,
@@ -45,9 +47,17 @@ export function planHot(view: SnapshotView, expected: readonly ExpectedSnapshot[
     if (step) return phase === "started" ? step : broken("ended before all volumes were cut");
   }
   if (phase === "started") return { kind: "stopMode" };
-  if (phase !== "completed") return { kind: "wait", because: `${instance} waits for the archive` };
+  if (phase !== "completed") return waitForWal(view);
   const wal = describeWal(mode.data, controlText);
   return wal ? finalize(view, expected, wal) : broken("ended without a backup label or its LSNs");
+}
+
+/** PostgreSQL itself would wait for ever. */
+function waitForWal({ cluster }: SnapshotView): SnapshotStep {
+  const archiving = findCondition(cluster.status ?? {}, "ContinuousArchiving");
+  if (archiving?.status === "False")
+    return { kind: "retry", because: `WAL archiving does not work: ${archiving.message}` };
+  return { kind: "wait", because: "the WAL of the backup is being archived" };
 }
 
 function describeWal(data: Partial<BackupModeData>, controlText: string): Backup["status"] {

@@ -9,16 +9,21 @@ import { planCold } from "./cold.ts";
 import { waitForSnapshots } from "./cut.ts";
 import { fenceHolder } from "./fence.ts";
 import { planHot } from "./hot.ts";
-import { isOnline, type SnapshotStep, type SnapshotView } from "./steps.ts";
+import { isOnline, type ObservedSnapshots, type SnapshotStep } from "./steps.ts";
 
 /** Names of the VolumeSnapshots that a pass has to read; that of the data volume first. */
-export function snapshotNames({ backup, cluster, pod }: Pick<SnapshotView, "backup" | "cluster" | "pod">): string[] {
-  const named = backup.status?.snapshotBackupStatus?.elements ?? (pod ? expectedSnapshots(backup, cluster, pod) : []);
+export function snapshotNames({
+  backup,
+  cluster,
+  pod,
+}: Pick<ObservedSnapshots, "backup" | "cluster" | "pod">): string[] {
+  const named =
+    backup.status?.snapshotBackupStatus?.elements ?? (cluster && pod ? expectedSnapshots(backup, cluster, pod) : []);
   return named.map((it) => it.name);
 }
 
 /** The next step of a backup by volume snapshots that has started (reference: backups §5.2). */
-export function planSnapshots(view: SnapshotView): SnapshotStep {
+export function planSnapshots(view: ObservedSnapshots): SnapshotStep {
   const { backup, cluster, pod, control } = view;
   for (const snapshot of view.snapshots) {
     const { name, deletionTimestamp } = snapshot.metadata;
@@ -30,10 +35,10 @@ export function planSnapshots(view: SnapshotView): SnapshotStep {
   }
   if (backup.status?.phase === backupPhases.finalizing) return planCompletion(view);
   const instance = backup.status?.instanceID?.podName;
-  if (!pod) return { kind: "fail", message: `the backup was cut off: pod ${instance} is gone` };
+  if (!cluster || !pod) return { kind: "fail", message: `the backup was cut off: pod ${instance} is gone` };
   if (control.kind === "unknown") return { kind: "retry", because: `${instance} does not answer: ${control.reason}` };
   const plan = isOnline(backup, cluster) ? planHot : planCold;
-  return plan(view, expectedSnapshots(backup, cluster, pod), control.text);
+  return plan({ ...view, cluster }, expectedSnapshots(backup, cluster, pod), control.text);
 }
 
 function belongsTo(backup: Backup, { metadata }: VolumeSnapshot): boolean {
@@ -45,7 +50,7 @@ function belongsTo(backup: Backup, { metadata }: VolumeSnapshot): boolean {
   return metadata.labels?.[labels.backupName] === backup.metadata.name && !isOfEarlier;
 }
 
-function planCompletion(view: SnapshotView): SnapshotStep {
+function planCompletion(view: ObservedSnapshots): SnapshotStep {
   const { backup, snapshots } = view;
   const names = snapshotNames(view);
   if (names.length === 0) return { kind: "fail", message: "the status names no volume snapshots" };
@@ -56,7 +61,7 @@ function planCompletion(view: SnapshotView): SnapshotStep {
     "ready",
   );
   if (waiting) return waiting;
-  if (fenceHolder(view.cluster)?.uid === backup.metadata.uid)
+  if (view.cluster && fenceHolder(view.cluster)?.uid === backup.metadata.uid)
     return { kind: "wait", because: "the fence is being lifted" };
   const end = formatSeconds(view.now);
   const marks = present<Record<string, string>>({

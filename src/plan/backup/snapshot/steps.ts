@@ -18,6 +18,8 @@ export interface SnapshotView {
   cluster: Cluster;
   /** `undefined` when it is gone. */
   pod: Pod | undefined;
+  /** That of the current primary, likewise. */
+  primaryPod: Pod | undefined;
   claims: readonly PersistentVolumeClaim[];
   /** Those that bear the names which this backup gives, whoever made them. */
   snapshots: readonly VolumeSnapshot[];
@@ -26,6 +28,9 @@ export interface SnapshotView {
   mode: ObservedBackupMode;
   now: Date;
 }
+
+/** The same, of a Backup that may have outlived its Cluster. */
+export type ObservedSnapshots = Omit<SnapshotView, "cluster"> & { cluster: Cluster | undefined };
 
 /** Annotations for snapshots, in the order in which they are to be written. */
 export type SnapshotNotes = readonly { name: string; annotations: Record<string, string> }[];
@@ -45,6 +50,6 @@ export type SnapshotStep =
   | { kind: "advance"; notes: SnapshotNotes; status: NonNullable<Backup["status"]> };
 
 /** Whether PostgreSQL goes on while its volumes are cut. Settled at the start, whatever becomes of the Cluster's spec. @default true */
-export function isOnline(backup: Backup, cluster: Cluster): boolean {
-  return backup.status?.online ?? backup.spec.online ?? cluster.spec.backup?.volumeSnapshot?.online ?? true;
+export function isOnline(backup: Backup, cluster: Cluster | undefined): boolean {
+  return backup.status?.online ?? backup.spec.online ?? cluster?.spec.backup?.volumeSnapshot?.online ?? true;
 }

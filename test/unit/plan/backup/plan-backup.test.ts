@@ -272,6 +272,34 @@ describe("planBackup", () => {
     expect(planBackup(backup, seen({ cluster, volumeSnapshots: true }), now)).toMatchObject(decision);
   });
 
+  const coldCluster = aCluster({ backup: { volumeSnapshot: { online: false } } });
+  const spread = (online: boolean) =>
+    aCluster({ backup: { volumeSnapshot: { online } }, tablespaces: [{ name: "t", storage: {} }] });
+  const alone = three.slice(0, 1);
+  const justEnded = aBackup({}, { phase: "completed", reconciliationTerminatedAt: "2026-11-30T10:09:00Z" }, "a");
+  it.each<[string, Partial<ObservedBackup>, number, object]>([
+    ["wait for a standby", { instances: alone }, 0, { kind: "wait" }],
+    ["stop the primary when none comes", { instances: alone }, 10, { pod: "c-1" }],
+    ["wait for the standby of the backup before", { instances: alone, backups: [justEnded] }, 10, { kind: "wait" }],
+    [
+      "wait for a switchover",
+      { cluster: { ...coldCluster, status: { ...coldCluster.status, targetPrimary: "c-2" } } },
+      10,
+      { kind: "wait" },
+    ],
+    ["of tablespaces are a standby's when cold", { cluster: spread(false) }, 0, { pod: "c-3" }],
+    ["of tablespaces are the primary's when hot", { cluster: spread(true) }, 0, { pod: "c-1" }],
+  ])("snapshots %s", (_name, fields, minutes, decision) => {
+    const observed = seen({ cluster: coldCluster, volumeSnapshots: true, ...fields });
+    const then = new Date(now.getTime() + minutes * 60_000);
+    expect(planBackup(aBackup({ method: "volumeSnapshot" }), observed, then)).toMatchObject(decision);
+  });
+
+  it("stops no instance for snapshots that could not bear their Backup's name", () => {
+    const backup = aBackup({ method: "volumeSnapshot" }, undefined, "b".repeat(64));
+    expect(planBackup(backup, seen({ cluster: coldCluster, volumeSnapshots: true }), now).kind).toBe("fail");
+  });
+
   const at = (secondsAgo: number) => ({
     ...started(),
     reconciliationStartedAt: new Date(now.getTime() - secondsAgo * 1_000).toISOString(),

@@ -40,9 +40,19 @@ const aCluster = (annotations: Notes = {}, volumeSnapshot = {}): Cluster => ({
     tablespaces: ["t_1", "not_mounted"].map((name) => ({ name, storage: {} })),
     backup: { volumeSnapshot },
   },
+  status: { currentPrimary: "c-1", targetPrimary: "c-1" },
 });
 const volumes = ["c-1", "c-1-wal", "c-1-tbs-t-1"].map((name) => ({ name, persistentVolumeClaim: { claimName: name } }));
 const pod: Pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "c-1" }, spec: { containers: [], volumes } };
+
+const readyPod: Pod = {
+  ...pod,
+  status: { phase: "Running", conditions: ["Ready", "ContainersReady"].map((type) => ({ type, status: "True" })) },
+};
+const ledBy = (currentPrimary: string, targetPrimary: string) => ({
+  ...aCluster(ourFence),
+  status: { currentPrimary, targetPrimary },
+});
 
 const all = ["b", "b-wal", "b-tbs-t-1"];
 const cut = { boundVolumeSnapshotContentName: "content", creationTime: began };
@@ -58,6 +68,7 @@ const plan = (view: Partial<SnapshotView>) =>
     backup: aBackup({ online: false }),
     cluster: aCluster(ourFence),
     pod,
+    primaryPod: readyPod,
     claims: [],
     snapshots: [],
     control: control("shut down"),
@@ -78,7 +89,19 @@ describe("cold snapshots", () => {
     ["do not take silence for a stop", { control: { kind: "unknown", reason: "refused" } }, retries],
     ["are made all at once", { control: control("shut down in recovery") }, creates(...all)],
     ["are made up after a crash", { snapshots: made(["b"], cut) }, creates("b-wal", "b-tbs-t-1")],
-    ["give the storage its time", { snapshots: made(all, { boundVolumeSnapshotContentName: "content" }) }, waits],
+    [
+      "give the storage until the deadline",
+      { snapshots: made(all, { boundVolumeSnapshotContentName: "content" }) },
+      retries,
+    ],
+    [
+      "leave a person's fence of the same instance alone",
+      { cluster: aCluster({ [fenceKey]: '["c-1"]' }) },
+      fails("fenced instances"),
+    ],
+    ["of a standby go on beside a primary", { cluster: ledBy("c-2", "c-2") }, creates(...all)],
+    ["give way when the primary is lost", { cluster: ledBy("c-2", "c-2"), primaryPod: pod }, fails("may be needed")],
+    ["give way to a switchover", { cluster: ledBy("c-2", "c-1") }, fails("may be needed")],
     ["do not wait for ever where nobody takes them", { snapshots: made(all, undefined) }, retries],
     ["outlast an error without words", { snapshots: made(all, { error: {} }) }, retries],
     ["need no instance once they are cut", { snapshots: made(all, cut) }, finalizes],
@@ -145,6 +168,13 @@ describe("hot snapshots", () => {
   });
   const labelFile = btoa(`START WAL LOCATION: 0/3000028 (file ${redo})\n`);
   const ended = mode("completed", { beginLSN: "0/3000028", endLSN: "0/6000000", labelFile });
+  const failing = {
+    type: "ContinuousArchiving",
+    status: "False",
+    reason: "Failing",
+    message: "403",
+    lastTransitionTime: began,
+  } as const;
   const hasty = aCluster({}, { onlineConfiguration: { immediateCheckpoint: true } });
   const snapshots = made(all, cut);
   it.each<Case>([
@@ -168,6 +198,11 @@ describe("hot snapshots", () => {
     ["and never the data after it", { snapshots: made(["b-wal"], cut) }, fails("b was deleted")],
     ["end the mode when all is cut", { snapshots }, { kind: "stopMode" }],
     ["wait for the archive", { snapshots, mode: mode("closing") }, waits],
+    [
+      "but not for ever for one that fails",
+      { snapshots, mode: { kind: "busy" }, cluster: { ...hasty, status: { conditions: [failing] } } },
+      retries,
+    ],
     [
       "name the WAL that they need",
       { snapshots, mode: ended },

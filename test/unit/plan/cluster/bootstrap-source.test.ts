@@ -101,6 +101,14 @@ describe("where a first primary's data comes from", () => {
     expect(source).toHaveProperty("because", expect.stringContaining(text));
   });
 
+  it("takes hot snapshots of tablespaces without a volume of WAL only with an archive", () => {
+    const reference = (name: string) => ({ kind: "VolumeSnapshot", name });
+    const volumeSnapshots = { storage: reference("s-data"), tablespaceStorage: { t: reference("s-t") } };
+    const known = { backups: backups(), recoverySnapshots: new Map(both).set("s-t", snapshot("s-t", "PG_TABLESPACE")) };
+    expect(chooseBootstrapSource(recovering({ volumeSnapshots }), known).kind).toBe("blocked");
+    expect(chooseBootstrapSource(recovering({ volumeSnapshots, source: "origin" }), known).kind).toBe("snapshots");
+  });
+
   it("takes the snapshots of a Backup, with the label that the data's carries", () => {
     const known = backups({ phase: "completed", method: "volumeSnapshot", snapshotBackupStatus: { elements } });
     const reference = (name: string) => ({ apiGroup: "snapshot.storage.k8s.io", kind: "VolumeSnapshot", name });
