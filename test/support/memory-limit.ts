@@ -6,6 +6,8 @@ import { join } from "node:path";
 export interface MemoryLimit {
   /** How often the kernel has killed for it. */
   kills(): number;
+  /** Megabytes that are charged to it, page cache included, and those of them that a kubelet counts as in use. */
+  usageMb(): { charged: number; workingSet: number };
   /** Takes the limit away; its process must have ended. */
   remove(): void;
 }
@@ -27,6 +29,12 @@ export function limitMemory(pid: number, bytes: number): MemoryLimit {
     kills() {
       const text = readFileSync(join(folder, isOld ? "memory.oom_control" : "memory.events"), "utf8");
       return Number(/^oom_kill (\d+)$/m.exec(text)?.[1] ?? 0);
+    },
+    usageMb() {
+      const read = (name: string) => readFileSync(join(folder, name), "utf8");
+      const charged = Number(read(isOld ? "memory.usage_in_bytes" : "memory.current"));
+      const idleCache = Number(/^inactive_file (\d+)$/m.exec(read("memory.stat"))?.[1]);
+      return { charged: Math.round(charged / 2 ** 20), workingSet: Math.round((charged - idleCache) / 2 ** 20) };
     },
     remove: () => rmdirSync(folder),
   };
