@@ -56,13 +56,7 @@ export async function startControllers(
 ): Promise<void> {
   const files = certificatePaths(folders.pki);
   const controllerManager = componentKubeconfig(folders, "kube-controller-manager");
-  const snapshotKinds = ["-f", definitionsPath("snapshot-controller")];
-  await kubectl(folders, ["apply", "--server-side", "--force-conflicts", ...snapshotKinds]);
-  await kubectl(folders, [
-    "wait",
-    '--for=jsonpath={.status.conditions[?(@.type=="Established")].status}=True',
-    ...snapshotKinds,
-  ]);
+  await defineSnapshots(folders);
   await Promise.all([
     daemons.ensure({
       name: "kube-controller-manager",
@@ -87,6 +81,16 @@ export async function startControllers(
       nodes.map(({ name }) => name),
     ),
   ]);
+}
+
+/** Before their controllers, their class and the operator, which looks for them once. */
+async function defineSnapshots(folders: ClusterFolders): Promise<void> {
+  const kinds = ["-f", definitionsPath("snapshot-controller")];
+  await kubectl(folders, ["apply", "--server-side", "--force-conflicts", ...kinds]);
+  // Repeated, because kubectl may give up on a definition that has no conditions yet.
+  const wait = [...adminArguments(folders), "wait", "--for=condition=Established", ...kinds];
+  const isServed = async () => (await tryRun(toolPath("kubectl"), wait)).code === 0;
+  await waitFor("the kinds of volume snapshots", isServed, { timeoutMs: 60_000, everyMs: 200 });
 }
 
 async function startDns(folders: ClusterFolders, daemons: Daemons): Promise<void> {
