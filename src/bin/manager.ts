@@ -111,7 +111,7 @@ function addInstance(program: Command): void {
       await runCommand(flags);
     });
   addLogFlags(instance.command("status").description("print the status of the running instance")).action(async () => {
-    const { statusCommand } = await import("../instance/status-command.ts");
+    const { statusCommand } = await import("../instance/status/status-command.ts");
     process.stdout.write(`${await statusCommand(process.env)}\n`);
   });
 }
@@ -147,11 +147,11 @@ function addSmallCommands(program: Command): void {
   });
   const debug = program.command("debug").description("facts for support");
   addLogFlags(debug.command("show-architectures")).action(async () => {
-    const { listArchitectures } = await import("../instance/architectures.ts");
+    const { listArchitectures } = await import("../instance/status/architectures.ts");
     process.stdout.write(`${JSON.stringify(await listArchitectures(process.argv[1] ?? ""), null, 4)}\n`);
   });
   addLogFlags(program.command("version")).action(async () => {
-    const { formatVersion } = await import("../instance/version.ts");
+    const { formatVersion } = await import("../instance/status/version.ts");
     process.stdout.write(`${await formatVersion(process.argv[1] ?? "")}\n`);
   });
 }

@@ -5,7 +5,7 @@ import { createKubeApi } from "../kube/create-kube-api.ts";
 import { createRequestCounts } from "../kube/request-counts.ts";
 import { parseFailpoint } from "../operator/failpoint.ts";
 import { runOperator } from "../operator/main.ts";
-import type { OperatorFlags } from "../operator/operator-options.ts";
+import type { OperatorFlags } from "../operator/startup/operator-options.ts";
 import type { LogLevel } from "../ports/logger.ts";
 import type { PodExec } from "../ports/pod-exec.ts";
 import { createLogger } from "../runtime/logger.ts";

@@ -8,13 +8,13 @@ import { systemClock } from "../runtime/system-clock.ts";
 import type { InitOptions } from "./bootstrap/init.ts";
 import { withRecoveryReport } from "./bootstrap/report-recovery.ts";
 import type { SnapshotOptions } from "./bootstrap/restore-snapshot.ts";
-import { createInstanceContext, waitForCluster } from "./connect.ts";
+import { quitSidecars } from "./bootstrap/sidecars.ts";
+import { writeTerminationMessage } from "./bootstrap/termination-message.ts";
 import type { InstanceContext } from "./instance-context.ts";
+import { createInstanceContext, waitForCluster } from "./kube/connect.ts";
 import { createLogPipes } from "./log/log-pipes.ts";
-import { createLogOutput, type LogFlags, type LogOutput } from "./logging.ts";
+import { createLogOutput, type LogFlags, type LogOutput } from "./log/logging.ts";
 import { compileInstanceSettings, type InstanceFlags, type InstanceSettings } from "./settings.ts";
-import { quitSidecars } from "./sidecars.ts";
-import { writeTerminationMessage } from "./termination-message.ts";
 
 /** The postmaster's parent: the launcher when it handed over its channel, else this very process. */
 function openHost(settings: InstanceSettings, output: LogOutput): PostmasterHost {

@@ -4,7 +4,7 @@ import type { KubeApi } from "../ports/kube-api.ts";
 import type { Logger } from "../ports/logger.ts";
 import type { Processes } from "../ports/processes.ts";
 import type { SqlRawConnector } from "../ports/sql-session.ts";
-import type { DataFolder } from "./data-folder.ts";
+import type { DataFolder } from "./data/data-folder.ts";
 import type { InstancePaths } from "./instance-paths.ts";
 import type { InstanceState } from "./instance-state.ts";
 import type { PodPlugins } from "./plugins/pod-plugins.ts";

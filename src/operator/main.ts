@@ -6,32 +6,32 @@ import { createMetrics } from "../runtime/metrics.ts";
 import type { Runnable } from "../runtime/runnable.ts";
 import { createRunnableGroups } from "../runtime/runnable-groups.ts";
 import { createWorkQueue } from "../runtime/work-queue.ts";
-import { createAdmissionGuard } from "./admission-guard.ts";
+import { createAdmissionGuard } from "./admission/admission-guard.ts";
 import { createBackupPrograms } from "./backup/backup-programs.ts";
-import { createClusterReconciler } from "./cluster-controller.ts";
+import { createKindProbe } from "./cache/kind-probe.ts";
+import { createOperatorStores } from "./cache/stores.ts";
+import { subscribeWatches } from "./cache/watches.ts";
+import { createClusterReconciler } from "./cluster/cluster-controller.ts";
+import type { ExecutorOptions } from "./cluster/execute.ts";
+import { whenClusterGone } from "./cluster/gone-clusters.ts";
+import { LeaseSilence } from "./cluster/lease-silence.ts";
+import { createClusterObserver } from "./cluster/observe.ts";
+import { createOrphanSweep } from "./cluster/orphan-sweep.ts";
+import { createDemotedPrimary } from "./cluster/replica-transition.ts";
+import { RolloutSlots } from "./cluster/rollout-slots.ts";
+import { createSelectedPods } from "./cluster/selected-pods.ts";
 import { createDatabaseRolePrograms } from "./database-role/database-role-programs.ts";
-import type { ExecutorOptions } from "./execute.ts";
-import { whenClusterGone } from "./gone-clusters.ts";
-import { createKindProbe } from "./kind-probe.ts";
-import { createLeadership } from "./leadership.ts";
-import { LeaseSilence } from "./lease-silence.ts";
-import { loadSettings } from "./load-settings.ts";
-import { ManagerUploads } from "./manager-uploads.ts";
-import { createClusterObserver } from "./observe.ts";
-import { gatherFacts } from "./operator-facts.ts";
-import type { OperatorOptions } from "./operator-options.ts";
-import { createMetricsServer, createWebhook } from "./operator-servers.ts";
-import { createOrphanSweep } from "./orphan-sweep.ts";
+import { ManagerUploads } from "./instances/manager-uploads.ts";
+import { createStatusClient } from "./instances/status-client.ts";
 import { createPluginDirectory } from "./plugins/plugin-directory.ts";
 import { reviewByPlugins } from "./plugins/review.ts";
 import { concernsPlugins, withoutPlugins } from "./plugins/without-plugins.ts";
-import { createDemotedPrimary } from "./replica-transition.ts";
-import { RolloutSlots } from "./rollout-slots.ts";
-import { createSelectedPods } from "./selected-pods.ts";
-import { createStatusClient } from "./status-client.ts";
-import { createOperatorStores } from "./stores.ts";
-import { untilAborted } from "./until-aborted.ts";
-import { subscribeWatches } from "./watches.ts";
+import { createLeadership } from "./startup/leadership.ts";
+import { loadSettings } from "./startup/load-settings.ts";
+import { gatherFacts } from "./startup/operator-facts.ts";
+import type { OperatorOptions } from "./startup/operator-options.ts";
+import { createMetricsServer, createWebhook } from "./startup/operator-servers.ts";
+import { untilAborted } from "./startup/until-aborted.ts";
 
 /** Runs the operator until the signal aborts. */
 export async function runOperator(options: OperatorOptions, signal: AbortSignal): Promise<void> {
@@ -63,7 +63,7 @@ export async function runOperator(options: OperatorOptions, signal: AbortSignal)
   const uploads = new ManagerUploads({
     open: (goArch) => facts.managers.open(goArch),
     send: async (delivery) => {
-      const { sendManager } = await import("./send-manager.ts");
+      const { sendManager } = await import("./instances/send-manager.ts");
       return sendManager({ ...delivery, identity });
     },
     enqueue: (key) => queue.add(key),

@@ -6,7 +6,7 @@ import { parseNodeSerial } from "../../src/api/markers.ts";
 import type { PostgresStatus } from "../../src/api/pg-status.ts";
 import type { ObservedCertificate } from "../../src/build/certificates.ts";
 import { buildInstancePod } from "../../src/build/instance-pod.ts";
-import { createAdmissionGuard } from "../../src/operator/admission-guard.ts";
+import { createAdmissionGuard } from "../../src/operator/admission/admission-guard.ts";
 import { actionName, type ClusterAction } from "../../src/plan/cluster/actions.ts";
 import { planCluster } from "../../src/plan/cluster/plan-cluster.ts";
 import { isReadyPod } from "../../src/plan/cluster/pods.ts";

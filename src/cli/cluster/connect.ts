@@ -10,7 +10,7 @@ import { errorFromAnswer } from "../../kube/error-classification.ts";
 import type { HttpTransport } from "../../kube/http-transport.ts";
 import { readKubeconfigSource, selectContext } from "../../kube/kubeconfig.ts";
 import { createLogin, type Login, type SelectedContext } from "../../kube/kubeconfig-login.ts";
-import { usesTls } from "../../operator/status-client.ts";
+import { usesTls } from "../../operator/instances/status-client.ts";
 import type { PolledInstance } from "../../plan/cluster/observed.ts";
 import { isReadyPod } from "../../plan/cluster/pods.ts";
 import { systemClock } from "../../runtime/system-clock.ts";

@@ -1,7 +1,7 @@
 import type { Cluster } from "../../api/generated/cluster.ts";
 import { defaultMonitoringName } from "../../api/names.ts";
 import type { BuildContext } from "../../build/context.ts";
-import { admissionContextOf } from "../../operator/admission-guard.ts";
+import { admissionContextOf } from "../../operator/admission/admission-guard.ts";
 import { formatFieldIssue, validateClusterUpdate } from "../../schema/admission/index.ts";
 import { formatFinding } from "../../schema/check-objects.ts";
 import { type CrdKind, evaluateCelRules } from "../../schema/crd/index.ts";

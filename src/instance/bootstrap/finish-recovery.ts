@@ -7,7 +7,7 @@ import { formatSettings } from "../../postgres/configuration.ts";
 import { buildExternalConninfo, findExternalCluster } from "../../postgres/conninfo.ts";
 import { buildSettings } from "../../postgres/custom-conf.ts";
 import { raiseHotStandbyValues } from "../../postgres/hot-standby.ts";
-import { mySlotName, writeStandbyOverride } from "../configuration-files.ts";
+import { mySlotName, writeStandbyOverride } from "../configuration/configuration-files.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { relocate } from "../instance-paths.ts";
 import { ensureApplication } from "./application.ts";

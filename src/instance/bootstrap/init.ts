@@ -5,7 +5,7 @@ import {
   writeEmptyOverride,
   writeImportOverride,
   writeStandbyOverride,
-} from "../configuration-files.ts";
+} from "../configuration/configuration-files.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { type PostInitOptions, runPostInit } from "./post-init.ts";
 import { runTool } from "./run-tool.ts";

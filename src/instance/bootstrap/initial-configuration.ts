@@ -3,7 +3,7 @@ import type { Cluster } from "../../api/generated/cluster.ts";
 import { stripFixedSettings } from "../../postgres/auto-conf.ts";
 import { minimalHbaConf } from "../../postgres/hba-conf.ts";
 import { buildIdentConf } from "../../postgres/ident-conf.ts";
-import { writeCustomConf, writeEmptyOverride } from "../configuration-files.ts";
+import { writeCustomConf, writeEmptyOverride } from "../configuration/configuration-files.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { runTool } from "./run-tool.ts";
 

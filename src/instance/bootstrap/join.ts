@@ -1,9 +1,9 @@
 import type { Cluster } from "../../api/generated/cluster.ts";
-import { refreshCertificates } from "../certificates.ts";
-import { mySlotName, writeStandbyOverride } from "../configuration-files.ts";
+import { refreshCertificates } from "../configuration/certificates.ts";
+import { mySlotName, writeStandbyOverride } from "../configuration/configuration-files.ts";
 import type { InstanceContext } from "../instance-context.ts";
+import { SecretReader } from "../kube/secret-reader.ts";
 import { identifyServer } from "../reconcile/source-server.ts";
-import { SecretReader } from "../secret-reader.ts";
 import { copyPrimary } from "./primary-copy.ts";
 import { clearTarget, markCopy, unmarkCopy } from "./target-folder.ts";
 

@@ -1,5 +1,5 @@
-import { primaryConninfo } from "../configuration-files.ts";
-import { diskFullError } from "../disk-full.ts";
+import { primaryConninfo } from "../configuration/configuration-files.ts";
+import { diskFullError } from "../data/disk-full.ts";
 import type { InstanceContext } from "../instance-context.ts";
 
 /** Copies the primary into a folder that is missing or empty, with the WAL that makes the copy consistent. */

@@ -1,6 +1,6 @@
 // `instance restoresnapshot`: a data folder that came as a snapshot of a volume (reference: instance manager §9.6).
 import type { Cluster } from "../../api/generated/cluster.ts";
-import { mySlotName, writeStandbyOverride } from "../configuration-files.ts";
+import { mySlotName, writeStandbyOverride } from "../configuration/configuration-files.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { createPodPlugins } from "../plugins/pod-plugins.ts";
 import { moveWalToVolume } from "../reconcile/wal-volume.ts";

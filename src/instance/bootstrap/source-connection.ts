@@ -1,10 +1,10 @@
 // The server of elsewhere that a bootstrap copies or imports from, by its own tools and their connection library.
 import type { Cluster } from "../../api/generated/cluster.ts";
 import { buildExternalConninfo, findExternalCluster, redactConninfo } from "../../postgres/conninfo.ts";
-import { type ExternalServer, writeExternalFiles } from "../external-servers.ts";
+import { type ExternalServer, writeExternalFiles } from "../configuration/external-servers.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { relocate } from "../instance-paths.ts";
-import { SecretReader } from "../secret-reader.ts";
+import { SecretReader } from "../kube/secret-reader.ts";
 
 /** A way to connect: the text for command lines, and the environment that holds what must not be seen there. */
 export interface SourceConnection {

@@ -1,7 +1,7 @@
 import type { PostmasterCommand, PostmasterHost } from "../../ports/postmaster-host.ts";
 import { DirectHost } from "../../process/direct-host.ts";
 import type { InstanceContext } from "../instance-context.ts";
-import { findProgram, Postmaster } from "../postmaster.ts";
+import { findProgram, Postmaster } from "../postmaster/postmaster.ts";
 
 /** The server ended by itself, or never took connections. */
 export class TemporaryServerError extends Error {

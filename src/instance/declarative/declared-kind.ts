@@ -6,8 +6,8 @@ import type { Subscription } from "../../api/generated/subscription.ts";
 import type { ResourceType } from "../../ports/kube-api.ts";
 import type { SqlSession } from "../../ports/sql-session.ts";
 import type { InstanceContext } from "../instance-context.ts";
+import type { SecretReader } from "../kube/secret-reader.ts";
 import { withSession } from "../local-sql.ts";
-import type { SecretReader } from "../secret-reader.ts";
 
 export type Declared = Database | DatabaseRole | Publication | Subscription;
 

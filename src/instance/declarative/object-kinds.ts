@@ -14,7 +14,7 @@ import {
   sortedParameters,
 } from "../../postgres/declarative-sql.ts";
 import { quoteIdentifier, quoteLiteral } from "../../postgres/identifiers.ts";
-import { writeExternalFiles } from "../external-servers.ts";
+import { writeExternalFiles } from "../configuration/external-servers.ts";
 import { relocate } from "../instance-paths.ts";
 import { applyDatabaseContents, noContents } from "./database-contents.ts";
 import { databaseRoles } from "./database-role.ts";

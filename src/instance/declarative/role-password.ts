@@ -3,7 +3,7 @@ import type { WantedRole } from "../../plan/instance/managed-roles.ts";
 import type { Random } from "../../ports/clock.ts";
 import type { RolePassword } from "../../postgres/role-sql.ts";
 import { encodeScramPassword, isEncodedPassword, scramSaltBytes } from "../../postgres/scram.ts";
-import { type SecretRead, secretText } from "../secret-reader.ts";
+import { type SecretRead, secretText } from "../kube/secret-reader.ts";
 
 /** What a role's password is to become, and of which version of its Secret; `undefined` leaves it as it is. */
 export function rolePassword(

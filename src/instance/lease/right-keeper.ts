@@ -3,8 +3,8 @@ import { deadlineOfRight, votersToAsk, type WriteRight, wantsRound } from "../..
 import type { Clock, Random } from "../../ports/clock.ts";
 import type { Logger } from "../../ports/logger.ts";
 import type { PostmasterHost } from "../../ports/postmaster-host.ts";
-import type { Lifecycle } from "../lifecycle.ts";
-import type { Postmaster } from "../postmaster.ts";
+import type { Lifecycle } from "../postmaster/lifecycle.ts";
+import type { Postmaster } from "../postmaster/postmaster.ts";
 import type { PrimaryLease } from "./primary-lease.ts";
 import type { Suspension } from "./suspension.ts";
 

@@ -5,7 +5,7 @@ import { type ControlData, shutDownStates } from "../../postgres/control-data.ts
 import { parseLsn } from "../../postgres/lsn.ts";
 import { parseTimelineHistory, type TimelineSwitch } from "../../postgres/timeline-history.ts";
 import { defaultWalSegmentBytes } from "../../postgres/wal-name.ts";
-import { mySlotName, setAutoConfMode, writeStandbyOverride } from "../configuration-files.ts";
+import { mySlotName, setAutoConfMode, writeStandbyOverride } from "../configuration/configuration-files.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { drainReadyWal } from "../wal/former-wal.ts";
 import { keepUnarchivedWal } from "./kept-wal.ts";

@@ -4,15 +4,20 @@ import { PluginError } from "../../ports/plugin.ts";
 import { buildExternalConninfo, findExternalCluster } from "../../postgres/conninfo.ts";
 import { buildSettings } from "../../postgres/custom-conf.ts";
 import { raiseHotStandbyValues } from "../../postgres/hot-standby.ts";
-import type { AccessFileCheck } from "../access-file-check.ts";
-import { refreshCertificates } from "../certificates.ts";
-import { mySlotName, writeAccessFiles, writeCustomConf, writeStandbyOverride } from "../configuration-files.ts";
-import { writeExternalFiles } from "../external-servers.ts";
+import type { AccessFileCheck } from "../configuration/access-file-check.ts";
+import { refreshCertificates } from "../configuration/certificates.ts";
+import {
+  mySlotName,
+  writeAccessFiles,
+  writeCustomConf,
+  writeStandbyOverride,
+} from "../configuration/configuration-files.ts";
+import { writeExternalFiles } from "../configuration/external-servers.ts";
+import type { ParameterCheck } from "../configuration/parameter-check.ts";
+import { refreshStoreAuthorities } from "../configuration/store-authorities.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { relocate } from "../instance-paths.ts";
-import type { ParameterCheck } from "../parameter-check.ts";
-import { type SecretReader, secretText } from "../secret-reader.ts";
-import { refreshStoreAuthorities } from "../store-authorities.ts";
+import { type SecretReader, secretText } from "../kube/secret-reader.ts";
 
 export interface ConfigurationChecks {
   parameters: ParameterCheck;

@@ -15,8 +15,8 @@ import { isKubeError } from "../../ports/kube-api.ts";
 import { quoteIdentifier, quoteLiteral } from "../../postgres/identifiers.ts";
 import { encodeScramPassword, isEncodedPassword, scramSaltBytes } from "../../postgres/scram.ts";
 import type { InstanceContext } from "../instance-context.ts";
+import { type SecretReader, secretText } from "../kube/secret-reader.ts";
 import { withSession } from "../local-sql.ts";
-import { type SecretReader, secretText } from "../secret-reader.ts";
 
 /** Neither a failing nor a slow statement may bring the password, or its hash, into the log. */
 export const silentSettings = [

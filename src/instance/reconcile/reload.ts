@@ -4,9 +4,9 @@ import { planPendingRestart } from "../../plan/instance/pending-restart.ts";
 import { configurationHashName } from "../../postgres/configuration.ts";
 import { findDecreases, type PendingSetting } from "../../postgres/hot-standby.ts";
 import type { InstanceContext } from "../instance-context.ts";
-import type { Lifecycle } from "../lifecycle.ts";
 import type { LocalSql } from "../local-sql.ts";
-import type { Postmaster } from "../postmaster.ts";
+import type { Lifecycle } from "../postmaster/lifecycle.ts";
+import type { Postmaster } from "../postmaster/postmaster.ts";
 import type { ClusterStatusWriter } from "./cluster-status.ts";
 
 /** A reload is noticed by new sessions at once and by old ones with their next command. */

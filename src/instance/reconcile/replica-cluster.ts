@@ -8,7 +8,7 @@ import type { TokenCheck } from "../../postgres/promotion-token.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { mightBeUnavailable } from "../instance-state.ts";
 import { type LocalSql, withSession } from "../local-sql.ts";
-import type { Postmaster } from "../postmaster.ts";
+import type { Postmaster } from "../postmaster/postmaster.ts";
 import { inheritWal } from "../wal/inherited-wal.ts";
 import type { ClusterStatusWriter } from "./cluster-status.ts";
 import { demote } from "./demote.ts";

@@ -4,8 +4,8 @@ import { annotations } from "../../api/labels.ts";
 import { planRewindStep } from "../../plan/instance/rewind.ts";
 import { redactConninfo } from "../../postgres/conninfo.ts";
 import { copyPrimary } from "../bootstrap/primary-copy.ts";
-import { mySlotName, primaryConninfo, writeStandbyOverride } from "../configuration-files.ts";
-import { diskFullError, isDiskFull } from "../disk-full.ts";
+import { mySlotName, primaryConninfo, writeStandbyOverride } from "../configuration/configuration-files.ts";
+import { diskFullError, isDiskFull } from "../data/disk-full.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { readRewindRecord, removeRewindRecord, writeRewindRecord } from "./rewind-record.ts";
 

@@ -5,7 +5,7 @@ import { isRewound, planRole, type RoleDecision } from "../../plan/instance/role
 import { newestTimeline } from "../../postgres/control-data.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import type { PrimaryLease } from "../lease/primary-lease.ts";
-import type { Postmaster } from "../postmaster.ts";
+import type { Postmaster } from "../postmaster/postmaster.ts";
 import { readRewindRecord } from "./rewind-record.ts";
 
 /** Gathers what the role is decided from, and decides; what costs a process or a request is asked only where it matters. */

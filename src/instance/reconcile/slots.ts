@@ -1,7 +1,7 @@
 import type { Cluster } from "../../api/generated/cluster.ts";
 import { planPrimarySlots, type Slot, type SlotAction } from "../../plan/instance/slots.ts";
 import { archiveSlotName, defaultSlotPrefix, slotNameOf } from "../../postgres/slots.ts";
-import { usesHaSlots } from "../configuration-files.ts";
+import { usesHaSlots } from "../configuration/configuration-files.ts";
 import type { InstanceContext } from "../instance-context.ts";
 
 /** What runs SQL for the slot steps: a session of ours or a fake. */

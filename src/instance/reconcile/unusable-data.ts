@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { exitCodeDataDamaged, exitCodeVolumeLost } from "../../api/constants.ts";
 import type { ControlData } from "../../postgres/control-data.ts";
-import { damageRecordPath, readDamageRecord, writeDamageRecord } from "../damage-record.ts";
+import { damageRecordPath, readDamageRecord, writeDamageRecord } from "../data/damage-record.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { querySource } from "./source-server.ts";
 

@@ -9,7 +9,7 @@ import { archiveSlotName } from "../../postgres/slots.ts";
 import { parseWalFileName, walSegmentStart } from "../../postgres/wal-name.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { withSession } from "../local-sql.ts";
-import type { Postmaster } from "../postmaster.ts";
+import type { Postmaster } from "../postmaster/postmaster.ts";
 import { applySlotActions, readSlot } from "../reconcile/slots.ts";
 import { querySource } from "../reconcile/source-server.ts";
 import { newestTimeline } from "./wal-folder.ts";

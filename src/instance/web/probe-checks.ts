@@ -13,11 +13,11 @@ import {
 } from "../../plan/instance/probes.ts";
 import { trusting } from "../../runtime/tls-trust.ts";
 import { within } from "../../runtime/within.ts";
-import { lookForDataDamage } from "../data-check.ts";
+import { lookForDataDamage } from "../data/data-check.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { mightBeUnavailable } from "../instance-state.ts";
 import type { LocalSql } from "../local-sql.ts";
-import type { Postmaster } from "../postmaster.ts";
+import type { Postmaster } from "../postmaster/postmaster.ts";
 
 /** Longest wait for the API server in a probe. */
 const apiLimitMs = 500;

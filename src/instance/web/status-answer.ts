@@ -4,7 +4,7 @@ import { describeVolumeFailure } from "../../api/volume-failure.ts";
 import { within } from "../../runtime/within.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { reportsUnavailable } from "../instance-state.ts";
-import type { StatusCollector } from "../status.ts";
+import type { StatusCollector } from "../status/status.ts";
 import { type HttpAnswer, jsonAnswer } from "./http-answer.ts";
 
 /** A primary says that it is slow before the operator gives the call up after 5 s. In milliseconds. */

@@ -6,7 +6,7 @@ import type { BackupEvent, BackupStatus } from "../../plan/backup/plan-backup.ts
 import type { Clock } from "../../ports/clock.ts";
 import type { EventSink } from "../../ports/event-sink.ts";
 import type { KubeApi } from "../../ports/kube-api.ts";
-import type { OperatorStores } from "../stores.ts";
+import type { OperatorStores } from "../cache/stores.ts";
 import { noteBackupFailed } from "./cluster-condition.ts";
 
 export interface BackupWriteOptions {

@@ -6,7 +6,7 @@ import { type ClusterStatus, withCondition } from "../../plan/cluster/conditions
 import { formatSeconds } from "../../plan/cluster/timestamps.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { KubeApi } from "../../ports/kube-api.ts";
-import type { OperatorStores } from "../stores.ts";
+import type { OperatorStores } from "../cache/stores.ts";
 
 interface Deps {
   api: KubeApi;

@@ -7,7 +7,7 @@ import type { Clock } from "../../ports/clock.ts";
 import type { EventSink } from "../../ports/event-sink.ts";
 import { isKubeError, type KubeApi } from "../../ports/kube-api.ts";
 import { type ReconcileResult, TerminalError } from "../../runtime/controller.ts";
-import type { OperatorStores } from "../stores.ts";
+import type { OperatorStores } from "../cache/stores.ts";
 
 export interface ScheduledBackupReconcilerOptions {
   api: KubeApi;

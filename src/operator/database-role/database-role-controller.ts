@@ -15,7 +15,7 @@ import type { Clock } from "../../ports/clock.ts";
 import { isKubeError, type KubeApi } from "../../ports/kube-api.ts";
 import type { Logger } from "../../ports/logger.ts";
 import type { ReconcileResult } from "../../runtime/controller.ts";
-import type { OperatorStores } from "../stores.ts";
+import type { OperatorStores } from "../cache/stores.ts";
 
 export interface DatabaseRoleOptions {
   api: KubeApi;

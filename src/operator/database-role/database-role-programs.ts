@@ -7,8 +7,8 @@ import { createController } from "../../runtime/controller.ts";
 import type { Metrics } from "../../runtime/metrics.ts";
 import type { Runnable } from "../../runtime/runnable.ts";
 import { createWorkQueue } from "../../runtime/work-queue.ts";
-import { keyOf } from "../references.ts";
-import { untilAborted } from "../until-aborted.ts";
+import { keyOf } from "../cache/references.ts";
+import { untilAborted } from "../startup/until-aborted.ts";
 import { createDatabaseRoleReconciler, type DatabaseRoleOptions } from "./database-role-controller.ts";
 
 /** The controller of DatabaseRoles with what wakes it, for the leader only. */

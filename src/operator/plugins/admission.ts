@@ -7,7 +7,7 @@ import type { Logger } from "../../ports/logger.ts";
 import { findPluginError, type PluginSession, type PluginValidationError } from "../../ports/plugin.ts";
 import { mutateCluster, validateClusterChange, validateClusterCreate } from "../../rpc/calls/operator.ts";
 import { type FieldIssue, formatRefusal, invalid } from "../../schema/admission/field-issue.ts";
-import type { ReviewedObject, ReviewOutcome } from "../admission-review.ts";
+import type { ReviewedObject, ReviewOutcome } from "../admission/admission-review.ts";
 import type { PluginDirectory } from "./plugin-directory.ts";
 
 /** Bound for all that a review asks of plugins: API servers wait ten seconds for a webhook. */

@@ -12,10 +12,10 @@ import { PluginError, type PluginSession } from "../../ports/plugin.ts";
 import { type DiscoveryProblem, discoverEndpoints, isPluginService } from "../../rpc/discovery.ts";
 import type { GrpcPluginPool } from "../../rpc/pool.ts";
 import type { Runnable } from "../../runtime/runnable.ts";
-import { whenClusterGone } from "../gone-clusters.ts";
-import { keyOf } from "../references.ts";
-import type { OperatorStores } from "../stores.ts";
-import { untilAborted } from "../until-aborted.ts";
+import { keyOf } from "../cache/references.ts";
+import type { OperatorStores } from "../cache/stores.ts";
+import { whenClusterGone } from "../cluster/gone-clusters.ts";
+import { untilAborted } from "../startup/until-aborted.ts";
 import { followEndpoints } from "./plugin-endpoints.ts";
 import { letServiceGo, referTo } from "./plugin-finalizer.ts";
 

@@ -1,5 +1,5 @@
 import type { Logger } from "../../ports/logger.ts";
-import type { AdmissionExtension } from "../admission-review.ts";
+import type { AdmissionExtension } from "../admission/admission-review.ts";
 import type { PluginDirectory } from "./plugin-directory.ts";
 
 const mutatePath = "/mutate-postgresql-cnpg-io-v1-cluster";

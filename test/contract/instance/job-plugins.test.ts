@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import type { Cluster } from "../../../src/api/generated/cluster.ts";
-import { writeCustomConf } from "../../../src/instance/configuration-files.ts";
+import { writeCustomConf } from "../../../src/instance/configuration/configuration-files.ts";
 import type { InstanceContext } from "../../../src/instance/instance-context.ts";
 import { instancePaths } from "../../../src/instance/instance-paths.ts";
 import type { InstanceSettings } from "../../../src/instance/settings.ts";

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Cluster } from "../../../src/api/generated/cluster.ts";
 import type { InstanceContext } from "../../../src/instance/instance-context.ts";
+import type { SecretReader } from "../../../src/instance/kube/secret-reader.ts";
 import { PasswordStep } from "../../../src/instance/reconcile/passwords.ts";
-import type { SecretReader } from "../../../src/instance/secret-reader.ts";
 import { createSqlConnector } from "../../../src/sql/pg-connector.ts";
 import { captureLogs } from "../../support/log-capture.ts";
 import { type PostgresServer, startPostgres } from "../../support/postgres-server.ts";

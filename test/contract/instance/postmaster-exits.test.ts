@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { EventEmitter, once } from "node:events";
 import { expect, test } from "vitest";
 import type { InstanceContext } from "../../../src/instance/instance-context.ts";
-import { Postmaster } from "../../../src/instance/postmaster.ts";
+import { Postmaster } from "../../../src/instance/postmaster/postmaster.ts";
 import type { PostmasterExit } from "../../../src/ports/postmaster-host.ts";
 import { encodeFrame, FrameReader } from "../../../src/process/frame.ts";
 import { LauncherChannel } from "../../../src/process/launcher-channel.ts";

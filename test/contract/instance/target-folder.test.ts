@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { clearTarget } from "../../../src/instance/bootstrap/target-folder.ts";
-import { DataFolder } from "../../../src/instance/data-folder.ts";
+import { DataFolder } from "../../../src/instance/data/data-folder.ts";
 import type { InstanceContext } from "../../../src/instance/instance-context.ts";
 import { createFiles } from "../../../src/process/files.ts";
 import { createProcesses } from "../../../src/process/processes.ts";

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { buildLauncher } from "../../../launcher/build.ts";
 import { openManagerArchive } from "../../../src/manager-archive/manager-archive.ts";
-import { type SendOutcome, sendManager } from "../../../src/operator/send-manager.ts";
+import { type SendOutcome, sendManager } from "../../../src/operator/instances/send-manager.ts";
 import { Lab, type LabInstance, until } from "./lab.ts";
 
 const arch = process.arch === "x64" ? "amd64" : process.arch;

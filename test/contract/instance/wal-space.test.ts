@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { isFull, probeWalSpace } from "../../../src/instance/wal-space.ts";
+import { isFull, probeWalSpace } from "../../../src/instance/data/wal-space.ts";
 
 let pgWal: string;
 beforeEach(() => {

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Cluster } from "../../../src/api/generated/cluster.ts";
 import { resources } from "../../../src/kube/resources.ts";
 import { isWrite } from "../../../src/operator/failpoint.ts";
-import { createOperatorIdentity, type OperatorIdentity } from "../../../src/operator/operator-identity.ts";
+import { createOperatorIdentity, type OperatorIdentity } from "../../../src/operator/instances/operator-identity.ts";
 import { openScene, type Scene, startOperator, startWorld, type World } from "./world.ts";
 
 let world: World;

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { Cluster } from "../../../src/api/generated/cluster.ts";
 import { defaultBuildContext } from "../../../src/build/context.ts";
 import { buildInstancePod } from "../../../src/build/instance-pod.ts";
-import { createAdmissionGuard } from "../../../src/operator/admission-guard.ts";
+import { createAdmissionGuard } from "../../../src/operator/admission/admission-guard.ts";
 import { judgeDefinition } from "../../../src/plan/instance/definition.ts";
 import { clusterArbitrary } from "../build/cluster-arbitrary.ts";
 

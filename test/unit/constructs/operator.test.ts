@@ -2,7 +2,7 @@ import { Chart, Testing } from "cdk8s";
 import { describe, expect, test } from "vitest";
 import { Operator, type OperatorOptions } from "../../../constructs/index.ts";
 import { defaultBuildContext } from "../../../src/build/context.ts";
-import { createAdmissionHandlers } from "../../../src/operator/admission-handlers.ts";
+import { createAdmissionHandlers } from "../../../src/operator/admission/admission-handlers.ts";
 
 interface Manifest {
   kind: string;

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { listArchitectures } from "../../../src/instance/architectures.ts";
+import { listArchitectures } from "../../../src/instance/status/architectures.ts";
 
 let image: string;
 beforeAll(async () => {

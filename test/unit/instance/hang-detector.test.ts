@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { HangDetector } from "../../../src/instance/hang-detector.ts";
+import { HangDetector } from "../../../src/instance/postmaster/hang-detector.ts";
 import { createFakeClock } from "../../support/fake-clock.ts";
 
 test.each([

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { findUserName, parsePodUid } from "../../../src/instance/identity.ts";
 import { relocate } from "../../../src/instance/instance-paths.ts";
+import { findUserName, parsePodUid } from "../../../src/instance/kube/identity.ts";
 import { compileInstanceSettings } from "../../../src/instance/settings.ts";
 
 function token(claims: unknown): string {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { reportOperatingSystem } from "../../../src/instance/operating-system.ts";
+import { reportOperatingSystem } from "../../../src/instance/status/operating-system.ts";
 import type { Files } from "../../../src/ports/files.ts";
 import { createFakeClock } from "../../support/fake-clock.ts";
 import { captureLogs } from "../../support/log-capture.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { endWhenDeleted } from "../../../src/instance/own-pod.ts";
+import { endWhenDeleted } from "../../../src/instance/kube/own-pod.ts";
 import { type KubeApi, KubeError } from "../../../src/ports/kube-api.ts";
 import { createFakeClock } from "../../support/fake-clock.ts";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { passFields } from "../../../src/instance/pass-fields.ts";
+import { passFields } from "../../../src/instance/log/pass-fields.ts";
 
 const settings = { podName: "c-1", clusterName: "c" };
 const key = { namespace: "ns", name: "orders" };

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { InstanceContext } from "../../../src/instance/instance-context.ts";
 import { createInstanceState } from "../../../src/instance/instance-state.ts";
-import type { Postmaster } from "../../../src/instance/postmaster.ts";
+import type { Postmaster } from "../../../src/instance/postmaster/postmaster.ts";
 import { SlotReplicator } from "../../../src/instance/reconcile/slot-replicator.ts";
 import type { SqlTarget } from "../../../src/ports/sql-session.ts";
 import { createFakeClock } from "../../support/fake-clock.ts";

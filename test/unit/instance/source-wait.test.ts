@@ -2,8 +2,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { expect, onTestFinished, test } from "vitest";
 import { isRefusal, type SourceConnection, waitForSource } from "../../../src/instance/bootstrap/source-connection.ts";
+import { writeTerminationMessage } from "../../../src/instance/bootstrap/termination-message.ts";
 import type { InstanceContext } from "../../../src/instance/instance-context.ts";
-import { writeTerminationMessage } from "../../../src/instance/termination-message.ts";
 import { createFakeClock } from "../../support/fake-clock.ts";
 import { captureLogs } from "../../support/log-capture.ts";
 

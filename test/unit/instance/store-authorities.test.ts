@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import type { Cluster } from "../../../src/api/generated/cluster.ts";
+import { refreshStoreAuthorities } from "../../../src/instance/configuration/store-authorities.ts";
 import type { InstanceContext } from "../../../src/instance/instance-context.ts";
-import type { SecretRead, SecretReader } from "../../../src/instance/secret-reader.ts";
-import { refreshStoreAuthorities } from "../../../src/instance/store-authorities.ts";
+import type { SecretRead, SecretReader } from "../../../src/instance/kube/secret-reader.ts";
 
 const store = (name: string) => ({ destinationPath: "s3://b/", endpointCA: { name, key: "ca.crt" } });
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { defaultBuildContext } from "../../../src/build/context.ts";
-import { createAdmissionGuard } from "../../../src/operator/admission-guard.ts";
+import { createAdmissionGuard } from "../../../src/operator/admission/admission-guard.ts";
 import { aCluster } from "../plan/cluster/fixtures.ts";
 
 const guard = () => createAdmissionGuard(defaultBuildContext);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { defaultBuildContext } from "../../../src/build/context.ts";
-import { createAdmissionHandlers } from "../../../src/operator/admission-handlers.ts";
-import { answerReview } from "../../../src/operator/admission-review.ts";
+import { createAdmissionHandlers } from "../../../src/operator/admission/admission-handlers.ts";
+import { answerReview } from "../../../src/operator/admission/admission-review.ts";
 
 const handlers = createAdmissionHandlers(defaultBuildContext, { volumeSnapshots: false });
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { answerReview, type ReviewOutcome } from "../../../src/operator/admission-review.ts";
+import { answerReview, type ReviewOutcome } from "../../../src/operator/admission/admission-review.ts";
 
 const review = (object: unknown) => JSON.stringify({ request: { uid: "u1", operation: "CREATE", object } });
 

@@ -2,8 +2,11 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Database } from "../../../src/api/generated/database.ts";
 import { defaultBuildContext } from "../../../src/build/context.ts";
 import { resources } from "../../../src/kube/resources.ts";
-import { createAdmissionGuard } from "../../../src/operator/admission-guard.ts";
-import { type ClusterReconcilerOptions, createClusterReconciler } from "../../../src/operator/cluster-controller.ts";
+import { createAdmissionGuard } from "../../../src/operator/admission/admission-guard.ts";
+import {
+  type ClusterReconcilerOptions,
+  createClusterReconciler,
+} from "../../../src/operator/cluster/cluster-controller.ts";
 import { withoutPlugins } from "../../../src/operator/plugins/without-plugins.ts";
 import { KubeError } from "../../../src/ports/kube-api.ts";
 import { createFakeClock } from "../../support/fake-clock.ts";

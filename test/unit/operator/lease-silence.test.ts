@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Lease } from "../../../src/api/generated/kubernetes.ts";
 import { annotations } from "../../../src/api/labels.ts";
-import { LeaseSilence } from "../../../src/operator/lease-silence.ts";
+import { LeaseSilence } from "../../../src/operator/cluster/lease-silence.ts";
 import type { Store, StoreEvent } from "../../../src/ports/kube-api.ts";
 import { createFakeClock } from "../../support/fake-clock.ts";
 

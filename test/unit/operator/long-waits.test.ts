@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { LongWaits } from "../../../src/operator/long-waits.ts";
+import { LongWaits } from "../../../src/operator/cluster/long-waits.ts";
 import type { ClusterPlan } from "../../../src/plan/cluster/plan-cluster.ts";
 
 const waiting: ClusterPlan = {

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
-import { type ManagerDelivery, ManagerUploads } from "../../../src/operator/manager-uploads.ts";
-import type { SendOutcome } from "../../../src/operator/send-manager.ts";
+import { type ManagerDelivery, ManagerUploads } from "../../../src/operator/instances/manager-uploads.ts";
+import type { SendOutcome } from "../../../src/operator/instances/send-manager.ts";
 import { createFakeClock } from "../../support/fake-clock.ts";
 import { captureLogs } from "../../support/log-capture.ts";
 

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { defaultBuildContext } from "../../../src/build/context.ts";
 import { resources } from "../../../src/kube/resources.ts";
-import { createClusterObserver } from "../../../src/operator/observe.ts";
-import type { StatusClient } from "../../../src/operator/status-client.ts";
+import { createClusterObserver } from "../../../src/operator/cluster/observe.ts";
+import type { StatusClient } from "../../../src/operator/instances/status-client.ts";
 import { createFakeClock } from "../../support/fake-clock.ts";
 import { createFakeKubeApi } from "../../support/fake-kube-api.ts";
 import { aCluster, anObservation } from "../plan/cluster/fixtures.ts";

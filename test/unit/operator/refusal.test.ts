@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isRefusal, NotOwnedError } from "../../../src/operator/refusal.ts";
+import { isRefusal, NotOwnedError } from "../../../src/operator/cluster/refusal.ts";
 import { KubeError } from "../../../src/ports/kube-api.ts";
 
 const forbidden = { kind: "forbidden", status: 403 } as const;

@@ -3,7 +3,7 @@ import type { Cluster } from "../../../src/api/generated/cluster.ts";
 import type { Pod } from "../../../src/api/generated/kubernetes.ts";
 import { annotations } from "../../../src/api/labels.ts";
 import { formatRolloutNote } from "../../../src/api/rollout-note.ts";
-import { RolloutSlots } from "../../../src/operator/rollout-slots.ts";
+import { RolloutSlots } from "../../../src/operator/cluster/rollout-slots.ts";
 import { createFakeClock } from "../../support/fake-clock.ts";
 import { aCluster } from "../plan/cluster/fixtures.ts";
 

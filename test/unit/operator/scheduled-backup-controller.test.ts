@@ -5,7 +5,7 @@ import {
   createScheduledBackupReconciler,
   type ScheduledBackupReconcilerOptions,
 } from "../../../src/operator/backup/scheduled-backup-controller.ts";
-import type { OperatorStores } from "../../../src/operator/stores.ts";
+import type { OperatorStores } from "../../../src/operator/cache/stores.ts";
 import type { BackupEvent } from "../../../src/plan/backup/plan-backup.ts";
 import { createFakeClock } from "../../support/fake-clock.ts";
 import { createFakeKubeApi, fault } from "../../support/fake-kube-api.ts";

@@ -1,4 +1,4 @@
-import { createOperatorStores, type OperatorStores } from "../../../src/operator/stores.ts";
+import { createOperatorStores, type OperatorStores } from "../../../src/operator/cache/stores.ts";
 import type { FakeClock } from "../../support/fake-clock.ts";
 import type { FakeKubeApi } from "../../support/fake-kube-api.ts";
 import { captureLogs } from "../../support/log-capture.ts";

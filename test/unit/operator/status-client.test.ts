@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { instanceUrl, usesTls } from "../../../src/operator/status-client.ts";
+import { instanceUrl, usesTls } from "../../../src/operator/instances/status-client.ts";
 import { aCluster, aPod } from "../plan/cluster/fixtures.ts";
 
 describe("URLs of instances", () => {

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Node, Secret } from "../../../src/api/generated/kubernetes.ts";
 import { resources } from "../../../src/kube/resources.ts";
-import { subscribeWatches } from "../../../src/operator/watches.ts";
+import { subscribeWatches } from "../../../src/operator/cache/watches.ts";
 import type { KubeObject, ResourceType } from "../../../src/ports/kube-api.ts";
 import { createFakeClock, type FakeClock } from "../../support/fake-clock.ts";
 import { createFakeKubeApi, type FakeKubeApi } from "../../support/fake-kube-api.ts";

@@ -9,7 +9,7 @@ import { encodeData } from "../../../src/build/credentials.ts";
 import type { InstanceContext } from "../../../src/instance/instance-context.ts";
 import { readPeer } from "../../../src/instance/lease/promise-client.ts";
 import { checkPeer } from "../../../src/instance/lease/promise-endpoint.ts";
-import { createStatusClient } from "../../../src/operator/status-client.ts";
+import { createStatusClient } from "../../../src/operator/instances/status-client.ts";
 import { inspectAuthority, inspectLeaf } from "../../../src/pki/inspect.ts";
 import { signCertificate } from "../../../src/pki/x509.ts";
 import { HttpClient } from "../../../src/store/http-client.ts";

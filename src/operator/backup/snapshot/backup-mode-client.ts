@@ -1,7 +1,7 @@
 import type { BackupModeData } from "../../../api/backup-mode.ts";
 import type { ObservedBackupMode } from "../../../plan/backup/snapshot/steps.ts";
-import type { InstanceCall } from "../../instance-calls.ts";
-import { type InstanceRequest, RefusedCallError } from "../../status-client.ts";
+import type { InstanceCall } from "../../instances/instance-calls.ts";
+import { type InstanceRequest, RefusedCallError } from "../../instances/status-client.ts";
 
 /** Longer than an instance waits for its own server, in milliseconds. */
 const timeoutMs = 15_000;

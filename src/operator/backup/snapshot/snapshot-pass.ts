@@ -9,8 +9,13 @@ import { isOnline, type ObservedSnapshots, type SnapshotStep } from "../../../pl
 import { isKubeError } from "../../../ports/kube-api.ts";
 import type { Logger } from "../../../ports/logger.ts";
 import type { ReconcileResult } from "../../../runtime/controller.ts";
-import { callsTo, type InstanceCall, type InstanceCallOptions, observeControlData } from "../../instance-calls.ts";
-import { getOrUndefined } from "../../observe.ts";
+import { getOrUndefined } from "../../cluster/observe.ts";
+import {
+  callsTo,
+  type InstanceCall,
+  type InstanceCallOptions,
+  observeControlData,
+} from "../../instances/instance-calls.ts";
 import { annotate, type BackupWriteOptions, fail, record, writeStatus } from "../backup-writes.ts";
 import { noteBackupSucceeded } from "../cluster-condition.ts";
 import { askBackupMode } from "./backup-mode-client.ts";

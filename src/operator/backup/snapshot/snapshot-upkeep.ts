@@ -8,8 +8,8 @@ import { withRecoveryWindow } from "../../../plan/backup/recovery-window.ts";
 import { fenceHolder, planUnfence } from "../../../plan/backup/snapshot/fence.ts";
 import { snapshotWindow } from "../../../plan/backup/snapshot/window.ts";
 import type { ReconcileResult } from "../../../runtime/controller.ts";
-import { keyOf } from "../../references.ts";
-import type { OperatorStores } from "../../stores.ts";
+import { keyOf } from "../../cache/references.ts";
+import type { OperatorStores } from "../../cache/stores.ts";
 import { type BackupWriteOptions, record } from "../backup-writes.ts";
 import { noteInStatus } from "../cluster-condition.ts";
 

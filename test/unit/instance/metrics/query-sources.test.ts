@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { InstanceContext } from "../../../../src/instance/instance-context.ts";
-import { QuerySources } from "../../../../src/instance/metrics-server.ts";
-import { SecretReader } from "../../../../src/instance/secret-reader.ts";
+import { SecretReader } from "../../../../src/instance/kube/secret-reader.ts";
+import { QuerySources } from "../../../../src/instance/metrics/metrics-server.ts";
 import { resources } from "../../../../src/kube/resources.ts";
 import { KubeError } from "../../../../src/ports/kube-api.ts";
 import { createFakeClock } from "../../../support/fake-clock.ts";
