@@ -72,6 +72,10 @@ export const annotations = {
   clusterGeneration: "cnpg-ts.dev/clusterGeneration",
   /** Ours: on a standby's data volume, an LSN that its primary has passed and that it could not stream. */
   staleUntil: "cnpg-ts.dev/staleUntil",
+  /** Ours: on an instance's pod, the CPU request that the operator gave its containers because they had none. */
+  defaultCpuRequest: "cnpg-ts.dev/defaultCpuRequest",
+  /** Ours: on a data volume, that its next pod gets no default CPU request. */
+  noRoomForCpuRequest: "cnpg-ts.dev/noRoomForCpuRequest",
   /** Ours: on a Cluster, `enabled` lets the operator delete and clone again standbys that are stale or damaged. */
   recloneStandbys: "cnpg-ts.dev/recloneStandbys",
   /** On a Cluster: seconds that a recovery waits for a missing WAL file when the archive has later ones. */

@@ -119,6 +119,7 @@ class HttpKubeClient implements KubeClient {
       what: describe("create", type, object.metadata),
       method: "POST",
       path,
+      ...(options.dryRun ? { query: { dryRun: "All" } } : {}),
       body: withKind(type, object),
       signal: options.signal,
     })) as T;

@@ -39,6 +39,11 @@ export interface WriteOptions {
   signal?: AbortSignal;
 }
 
+export interface CreateOptions extends WriteOptions {
+  /** Returns the object as admission leaves it, and stores nothing. */
+  dryRun?: boolean;
+}
+
 export type Patch =
   | { type: "merge"; body: unknown }
   | { type: "json"; body: readonly unknown[] }
@@ -60,7 +65,7 @@ export interface KubeApi {
     options?: { signal?: AbortSignal; timeoutMs?: number },
   ): Promise<T>;
   list<T extends KubeObject>(type: ResourceType<T>, options?: ListOptions): Promise<T[]>;
-  create<T extends KubeObject>(type: ResourceType<T>, object: T, options?: WriteOptions): Promise<T>;
+  create<T extends KubeObject>(type: ResourceType<T>, object: T, options?: CreateOptions): Promise<T>;
   /** Full update; the object's resourceVersion is the precondition. */
   update<T extends KubeObject>(type: ResourceType<T>, object: T, options?: WriteOptions): Promise<T>;
   patch<T extends KubeObject>(type: ResourceType<T>, key: ObjectKey, patch: Patch, options?: WriteOptions): Promise<T>;

@@ -7,6 +7,7 @@ import { waitFor } from "../e2e/support/wait.ts";
 import { type Fault, nothing, type Scene, type SceneKind } from "./fault.ts";
 import { deleteByForce, inInstance } from "./in-instance.ts";
 
+const hog = "for i in {1..32}; do while :; do :; done & done; wait";
 const loadSeconds = 300;
 const busyQuery = "select count(*) from (select generate_series(1,300000)) s";
 
@@ -16,12 +17,19 @@ export const loadFaults: Readonly<Record<string, Fault>> = {
   "busy-500m": busy(80, "500m", "a CPU limit of 500m"),
   "busy-unlimited": busy(300, "unlimited", "no CPU limit"),
   "node-saturated": {
-    about: "for five minutes 32 busy processes run beside a primary that, like them, has no resource requests",
+    about: "for five minutes 32 busy processes run beside a primary whose Cluster, like them, has no resource requests",
     holdSeconds: loadSeconds,
     scene: "bare",
     survived: true,
-    make: (scene) =>
-      startPod(scene, "hog", scene.primary.node, "for i in {1..32}; do while :; do :; done & done; wait"),
+    make: (scene) => startPod(scene, "hog", scene.primary.node, hog),
+  },
+  "node-saturated-requests": {
+    about:
+      "for five minutes 32 busy processes with a CPU request of 1500m run beside a primary whose Cluster has no requests",
+    holdSeconds: loadSeconds,
+    scene: "bare",
+    survived: true,
+    make: (scene) => startPod(scene, "hog", scene.primary.node, hog, { requests: { cpu: "1500m" } }),
   },
   "large-scrape": {
     about: "a scrape of 100,000 series at a CPU limit of 100m",
@@ -92,10 +100,11 @@ async function startPod(
   name: string,
   node: number,
   script: string,
+  resources: object = {},
 ): Promise<() => Promise<unknown>> {
   const { namespace } = cluster;
   const env = [{ name: "URI", valueFrom: { secretKeyRef: { name: `${cluster.name}-app`, key: "uri" } } }];
-  const container = { name, image: "localhost/postgresql:17", command: ["bash", "-c", script], env };
+  const container = { name, image: "localhost/postgresql:17", command: ["bash", "-c", script], env, resources };
   await apply({
     apiVersion: "v1",
     kind: "Pod",

@@ -26,7 +26,7 @@ export async function createScene(
   const { spec, annotations = {} } = await sceneSpecs[kind](namespace);
   const whole: SceneSpec["spec"] = {
     instances: 3,
-    // As the guides advise. A pod without requests gets almost no CPU time beside busy pods that have some.
+    // As the guides advise.
     resources: { requests: { cpu: "200m" } },
     affinity: { podAntiAffinityType: "required" },
     ...spec,

@@ -4,6 +4,7 @@ import { applyMergePatch, diffMergePatch, jsonEqual } from "../../src/kube/merge
 import { collectionPath, formatApiVersion, formatKey } from "../../src/kube/resource-path.ts";
 import type { Clock } from "../../src/ports/clock.ts";
 import {
+  type CreateOptions,
   type DeleteOptions,
   KubeError,
   type KubeErrorKind,
@@ -161,7 +162,8 @@ class FakeServer implements FakeKubeApi {
     });
   }
 
-  create<T extends KubeObject>(type: ResourceType<T>, object: T, options: WriteOptions = {}): Promise<T> {
+  create<T extends KubeObject>(type: ResourceType<T>, object: T, options: CreateOptions = {}): Promise<T> {
+    if (options.dryRun) return Promise.resolve(structuredClone(object));
     const { namespace, name } = object.metadata;
     const request: FakeRequest = {
       verb: "create",

@@ -29,6 +29,7 @@ import type { OperatorStores } from "../cache/stores.ts";
 import type { Failpoint } from "../failpoint.ts";
 import type { ManagerUploads } from "../instances/manager-uploads.ts";
 import type { ClusterPlugins } from "../plugins/without-plugins.ts";
+import { createWithDefaultCpu } from "./create-instance-pod.ts";
 import { executeCertificate } from "./execute-certificate.ts";
 import { factsOf, isRefusal, makesSurrounding, NotOwnedError } from "./refusal.ts";
 import type { DemotedPrimary } from "./replica-transition.ts";
@@ -115,7 +116,7 @@ async function executeOne(run: Run, action: ClusterAction): Promise<void> {
     case "patchCluster":
       return patchCluster(run, action.patch, undefined);
     case "create":
-      return create(run, action.object, action.mustOwn);
+      return create(run, action.object, action.mustOwn, action.defaultCpu);
     case "update":
       return update(run, action.object);
     case "patch":
@@ -181,12 +182,15 @@ async function patchCluster(
   run.cluster = written;
 }
 
-async function create(run: Run, object: PlannedObject, mustOwn: boolean): Promise<void> {
+async function create(run: Run, object: PlannedObject, mustOwn: boolean, defaultCpu = false): Promise<void> {
   const type = resourceTypeOf(object);
   const { api } = run.options;
   const wanted = await beforeCreate(run, object);
   try {
-    observeWrite(run, type, await api.create(type, wanted, { signal: run.signal }));
+    const created = defaultCpu
+      ? await createWithDefaultCpu(api, wanted as Pod, run.signal)
+      : await api.create(type, wanted, { signal: run.signal });
+    observeWrite(run, type, created);
   } catch (error) {
     if (!isKubeError(error, "alreadyExists")) throw error;
     const { namespace, name } = object.metadata;

@@ -28,8 +28,11 @@ export type ClusterAction =
   | { kind: "patchStatus"; patch: Record<string, unknown>; reason: string }
   /** Merge patch of metadata or spec of the Cluster, on the version that the plan saw. */
   | { kind: "patchCluster"; patch: Record<string, unknown>; reason: string }
-  /** `mustOwn`: when the object exists already, it has to be owned by this cluster. */
-  | { kind: "create"; object: PlannedObject; mustOwn: boolean; reason: string }
+  /**
+   * `mustOwn`: when the object exists already, it has to be owned by this cluster.
+   * `defaultCpu`: a pod gets the default CPU request if it would be admitted without one.
+   */
+  | { kind: "create"; object: PlannedObject; mustOwn: boolean; defaultCpu?: boolean; reason: string }
   /** Full update on the object's own resourceVersion. */
   | { kind: "update"; object: PlannedObject; reason: string }
   /** `failureEvent`: reason of a Warning event that tells the user why a best effort failed. */

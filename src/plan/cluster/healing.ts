@@ -6,6 +6,7 @@ import { buildInstancePod, recordPodSpec } from "../../build/instance-pod.ts";
 import { pvcStatusPatch } from "../../build/metadata-repair.ts";
 import { buildPvc, expectedPvcs, volumeSource } from "../../build/pvcs.ts";
 import { refTo } from "./actions.ts";
+import { mayGetDefaultCpu } from "./default-cpu.ts";
 import { firstPrimarySources, isFirstBoot, isPrimaryWell, planInstanceJob } from "./instance-jobs.ts";
 import { hasPrepared, instanceOfJob, isJobComplete } from "./jobs.ts";
 import { draftCluster, type Pass, recordEvent, setPhase, type Wait } from "./pass.ts";
@@ -120,7 +121,7 @@ function reattach(pass: Pass, group: VolumeGroup): Wait | null {
   if (parsePvcStatus(data) !== "ready" && !isPrepared) return planInstanceJob(pass, group);
   const pod = recordPodSpec(buildInstancePod(draftCluster(pass), group.serial, pass.observed.operator.context));
   const reason = `instance ${group.instance} has its volumes but no pod`;
-  pass.actions.push({ kind: "create", object: { ...pod }, mustOwn: true, reason });
+  pass.actions.push({ kind: "create", object: { ...pod }, mustOwn: true, defaultCpu: mayGetDefaultCpu(data), reason });
   return null;
 }
 

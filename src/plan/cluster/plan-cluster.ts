@@ -7,6 +7,7 @@ import { planAuxiliaryObjects } from "./auxiliary.ts";
 import { planFirstPrimary } from "./bootstrap.ts";
 import type { ClusterStatus } from "./conditions.ts";
 import { planDeadVolumes } from "./dead-volumes.ts";
+import { planDefaultCpuFallback } from "./default-cpu.ts";
 import { sortInstances } from "./election.ts";
 import { planFailover, planTargetRepair, reportBlockedFailover } from "./failover.ts";
 import {
@@ -126,6 +127,7 @@ function planAvailability(pass: Pass, sorted: readonly PolledInstance[]): Wait |
   recordInstanceReport(pass, sorted);
   reportInstanceHealth(pass, sorted);
   planStaleStandbys(pass, sorted);
+  planDefaultCpuFallback(pass);
   reportStreaming(pass, sorted);
   reportMultiplePrimaries(pass, sorted);
   reportBlockedFailover(pass, sorted);

@@ -1,5 +1,6 @@
 import { isMaintenanceInProgress, reusesPvc } from "../../api/cluster-facts.ts";
 import type { Pod } from "../../api/generated/kubernetes.ts";
+import { lacksRoomForDefaultCpu } from "./default-cpu.ts";
 import { planPodDeletion } from "./healing.ts";
 import { isPrimaryWell } from "./instance-jobs.ts";
 import { type Pass, recordEvent, type Wait } from "./pass.ts";
@@ -31,7 +32,7 @@ function planOne(pass: Pass, pod: Pod): boolean {
     planPodDeletion(pass, pod, `recreating unschedulable pod: ${outdated}`);
     return true;
   }
-  if (unschedulableMessage(pod) === undefined) return false;
+  if (unschedulableMessage(pod) === undefined || lacksRoomForDefaultCpu(pod)) return false;
   const isPrimary = name === pass.status.currentPrimary || name === pass.status.targetPrimary;
   if (isPrimary || !isMaintenanceInProgress(pass.cluster) || reusesPvc(pass.cluster)) return false;
   if (!isPrimaryWell(pass)) return false;
