@@ -2,7 +2,7 @@ import type { Container, Pod } from "../api/generated/kubernetes.ts";
 import { annotations } from "../api/labels.ts";
 
 /** Enough to renew the Lease and answer probes on a node whose other pods use all the CPU that they requested. */
-export const defaultCpuRequest = "25m";
+export const defaultCpuRequest = "50m";
 
 /**
  * The pod with a CPU request in each long-running container that has none; `undefined` when PostgreSQL has one already.

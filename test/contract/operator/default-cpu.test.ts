@@ -32,13 +32,13 @@ const cpuWith = async (spec) => cpuOf(await scene.createHealthy("cpu", { instanc
 
 it("gives a default CPU request only to a Cluster that has neither request nor limit", async () => {
   const specs = [{}, { resources: { requests: { cpu: "0" } } }, { resources: { limits: { cpu: "2" } } }];
-  expect(await Promise.all(specs.map(cpuWith))).toEqual(["25m", "0", "2"]);
+  expect(await Promise.all(specs.map(cpuWith))).toEqual(["50m", "0", "2"]);
 });
 
 it("recreates a pod that does not fit without the request, and tries again with its successor", async () => {
   scene.node.holdPods.add("full-1");
   await scene.create("full", { instances: 1 });
-  await expect.poll(() => cpuOf("full"), soon).toBe("25m");
+  await expect.poll(() => cpuOf("full"), soon).toBe("50m");
   const conditions = [
     { type: "PodScheduled", status: "False", reason: "Unschedulable", message: "1 Insufficient cpu." },
   ];
@@ -57,7 +57,7 @@ it("recreates a pod that does not fit without the request, and tries again with 
   scene.node.holdPods.clear();
   await scene.node.killPod("full-1");
   await scene.waitHealthy("full", 1);
-  await expect.poll(() => cpuOf("full"), soon).toBe("25m");
+  await expect.poll(() => cpuOf("full"), soon).toBe("50m");
 });
 
 /** Admission reads from caches: waits until a dry run of a pod shows the policy. */

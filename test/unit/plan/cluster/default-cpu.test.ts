@@ -21,11 +21,11 @@ describe("the default CPU request", () => {
     const bare = pod({ requests: { memory: "1Gi" }, limits: { memory: "2Gi" } });
     expect(withDefaultCpu(bare, bare)?.spec).toEqual({
       containers: [
-        { name: "postgres", resources: { requests: { memory: "1Gi", cpu: "25m" }, limits: { memory: "2Gi" } } },
+        { name: "postgres", resources: { requests: { memory: "1Gi", cpu: "50m" }, limits: { memory: "2Gi" } } },
       ],
       initContainers: [
         { name: "bootstrap-controller" },
-        { name: "sidecar", restartPolicy: "Always", resources: { requests: { cpu: "25m" } } },
+        { name: "sidecar", restartPolicy: "Always", resources: { requests: { cpu: "50m" } } },
         { name: "sized", restartPolicy: "Always", resources: { requests: { cpu: "1" } } },
       ],
     });
@@ -47,7 +47,7 @@ describe("a pending pod", () => {
   function steps({ message = noCpu, defaulted = true, noted = false, spec = {} }) {
     const { cluster, observed } = aHealthyCluster();
     const pod = aPod(cluster, 3, "pending");
-    if (defaulted) pod.metadata.annotations = { ...pod.metadata.annotations, [annotations.defaultCpuRequest]: "25m" };
+    if (defaulted) pod.metadata.annotations = { ...pod.metadata.annotations, [annotations.defaultCpuRequest]: "50m" };
     const conditions = message ? [{ type: "PodScheduled", status: "False", reason: "Unschedulable", message }] : [];
     const given = withPods(observed, [
       ...observed.pods.slice(0, 2),
