@@ -8,8 +8,15 @@ export function splitLibraries(list: string | undefined): string[] {
   return (list ?? "").split(",").flatMap((it) => it.trim() || []);
 }
 
+/** Arguments with which `postgres` loads its libraries as a start would, and then ends. */
+function loadAndExit(major: number): string[] {
+  if (major >= 15) return ["-C", "shared_memory_size"];
+  // Older versions have no such mode. They read the certificate right after the libraries, and the stand-in has none.
+  return ["--ssl=on", "--listen-addresses=", "--unix-socket-directories="];
+}
+
 /**
- * Whether PostgreSQL finds no file for a library. From version 15 on, `-C shared_memory_size` loads libraries as a start would.
+ * Whether PostgreSQL finds no file for a library.
  * It locks its data directory, so it gets a stand-in. Any other failure proves nothing: the library may need its own settings.
  */
 export async function isLibraryMissing(context: InstanceContext, library: string, wanted: Settings): Promise<boolean> {
@@ -24,8 +31,7 @@ export async function isLibraryMissing(context: InstanceContext, library: string
     await processes.run("cp", [`${paths.pgData}/PG_VERSION`, directory]);
     await processes.run("cp", [paths.controlFile, `${directory}/global`]);
     const args = [
-      "-C",
-      "shared_memory_size",
+      ...loadAndExit(await context.data.major()),
       "-D",
       directory,
       "--lc-messages=C",
