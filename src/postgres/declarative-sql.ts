@@ -1,7 +1,9 @@
 // Statements for Database, Publication and Subscription (reference: declarative objects §1.3, §1.5, §1.6).
 import type { Database } from "../api/generated/database.ts";
 import type { Publication } from "../api/generated/publication.ts";
+import type { Subscription } from "../api/generated/subscription.ts";
 import { quoteIdentifier, quoteLiteral } from "./identifiers.ts";
+import { parsePostgresBoolean } from "./values.ts";
 
 type DatabaseSpec = Database["spec"];
 
@@ -101,4 +103,42 @@ export function alterPublication({ name, target, parameters }: Publication["spec
   const options = sortedParameters(parameters);
   const alter = `ALTER PUBLICATION ${quoteIdentifier(name)} SET`;
   return [...(objects ? [`${alter} ${objects}`] : []), ...(options ? [`${alter} (${options})`] : [])];
+}
+
+/** A subscription as PostgreSQL has it; an option that its version lacks is null. */
+export interface KnownSubscription {
+  major: number;
+  enabled: boolean;
+  publications: readonly string[];
+  failover: boolean | null;
+  twoPhase: boolean | null;
+}
+
+const updatableOptions: readonly string[] = [
+  "slot_name",
+  "synchronous_commit",
+  "binary",
+  "streaming",
+  "disable_on_error",
+  "password_required",
+  "run_as_owner",
+  "origin",
+];
+
+/** Statements that bring a subscription that exists in line. Options that count only at creation are left out. */
+export function alterSubscription(spec: Subscription["spec"], conninfo: string, known: KnownSubscription): string[] {
+  // PostgreSQL refuses to set these two on an enabled subscription, even to the value that they have.
+  const isDue = ([option, value]: [string, string]): boolean =>
+    updatableOptions.includes(option) ||
+    (option === "failover" && parsePostgresBoolean(value) !== known.failover) ||
+    (option === "two_phase" && known.major >= 18 && parsePostgresBoolean(value) !== known.twoPhase);
+  const options = sortedParameters(Object.fromEntries(Object.entries(spec.parameters ?? {}).filter(isDue)));
+  // Setting the same publication again picks up its new tables, where PostgreSQL allows that.
+  const canRefresh = known.enabled && !known.twoPhase;
+  const isSame = known.publications.length === 1 && known.publications[0] === spec.publicationName;
+  return [
+    ...(canRefresh || !isSame ? [`SET PUBLICATION ${quoteIdentifier(spec.publicationName)}`] : []),
+    `CONNECTION ${quoteLiteral(conninfo)}`,
+    ...(options ? [`SET (${options})`] : []),
+  ].map((change) => `ALTER SUBSCRIPTION ${quoteIdentifier(spec.name)} ${change}`);
 }

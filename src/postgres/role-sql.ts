@@ -59,3 +59,28 @@ export function changeMemberships(name: string, current: readonly string[], want
       .map((group) => `REVOKE ${quoteIdentifier(group)} FROM ${role}`),
   ];
 }
+
+/** One grant of a membership. From PostgreSQL 16 on, a role may hold the same membership from several grantors. */
+export interface RoleGrant {
+  group: string;
+  grantor: string;
+}
+
+/**
+ * Statements that apply a changed `inherit` to the memberships that a role keeps. From PostgreSQL 16 on, the attribute is only
+ * the default for new grants. While it does not change, what somebody set on a single grant stays.
+ */
+export function changeInheritance(
+  actual: { name: string; inherit: boolean; grants?: readonly RoleGrant[] },
+  wanted: { inherit?: boolean; inRoles?: readonly string[] },
+): string[] {
+  const { inherit = true, inRoles = [] } = wanted;
+  if (inherit === actual.inherit) return [];
+  const member = quoteIdentifier(actual.name);
+  return (actual.grants ?? [])
+    .filter(({ group }) => inRoles.includes(group))
+    .map(
+      ({ group, grantor }) =>
+        `GRANT ${quoteIdentifier(group)} TO ${member} WITH INHERIT ${inherit} GRANTED BY ${quoteIdentifier(grantor)}`,
+    );
+}

@@ -4,7 +4,7 @@ import { passwordSecretVersion, roleRefusal } from "../../plan/instance/database
 import { wantedOptions } from "../../plan/instance/managed-roles.ts";
 import type { ResourceType } from "../../ports/kube-api.ts";
 import { quoteIdentifier } from "../../postgres/identifiers.ts";
-import { alterRole, changeMemberships, commentOnRole, createRole } from "../../postgres/role-sql.ts";
+import { alterRole, changeInheritance, changeMemberships, commentOnRole, createRole } from "../../postgres/role-sql.ts";
 import type { SecretRead } from "../kube/secret-reader.ts";
 import { silentSettings } from "../reconcile/passwords.ts";
 import { type ApplyDeps, type ApplyResult, type Declared, type DeclaredKind, inDatabase } from "./declared-kind.ts";
@@ -45,8 +45,10 @@ export const databaseRoles: DeclaredKind = {
         (spec.comment ?? "") === (known?.comment ?? "") ? [] : [commentOnRole(spec.name, spec.comment ?? "")];
       const statements = known
         ? [
-            ...changeMemberships(spec.name, known.inRoles, spec.inRoles ?? []),
+            // First, because a new membership takes the role's `inherit` as it is at that moment.
             alterRole(spec.name, options),
+            ...changeInheritance(known, spec),
+            ...changeMemberships(spec.name, known.inRoles, spec.inRoles ?? []),
             ...comment,
           ]
         : [createRole(spec.name, { ...options, inRoles: spec.inRoles ?? [] }), ...comment];

@@ -8,7 +8,7 @@ import {
 } from "../../plan/instance/managed-roles.ts";
 import type { SqlSession } from "../../ports/sql-session.ts";
 import { quoteIdentifier } from "../../postgres/identifiers.ts";
-import { alterRole, changeMemberships, commentOnRole, createRole } from "../../postgres/role-sql.ts";
+import { alterRole, changeInheritance, changeMemberships, commentOnRole, createRole } from "../../postgres/role-sql.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import type { SecretRead, SecretReader } from "../kube/secret-reader.ts";
 import { withSession } from "../local-sql.ts";
@@ -119,7 +119,7 @@ export class ManagedRolesStep {
         const statements =
           kind === "CREATE"
             ? [createRole(role.name, { ...options, inRoles: role.inRoles ?? [] })]
-            : [alterRole(role.name, options)];
+            : [alterRole(role.name, options), ...(actual ? changeInheritance(actual, role) : [])];
         if (kind === "CREATE" && role.comment) statements.push(commentOnRole(role.name, role.comment));
         await inTransaction(session, [...silentSettings.map((setting) => `SET LOCAL ${setting}`), ...statements]);
         if (secret?.password.kind !== "set") return undefined;

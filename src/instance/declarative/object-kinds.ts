@@ -9,8 +9,10 @@ import { buildExternalConninfo, findExternalCluster } from "../../postgres/conni
 import {
   alterDatabase,
   alterPublication,
+  alterSubscription,
   createDatabase,
   createPublication,
+  type KnownSubscription,
   sortedParameters,
 } from "../../postgres/declarative-sql.ts";
 import { quoteIdentifier, quoteLiteral } from "../../postgres/identifiers.ts";
@@ -110,13 +112,13 @@ const publications: DeclaredKind = {
   },
 };
 
-const updatable = new Set(
-  "slot_name synchronous_commit binary streaming disable_on_error password_required run_as_owner origin failover".split(
-    " ",
-  ),
-);
-
-const subscriptionSql = `SELECT 1 FROM pg_catalog.pg_subscription s JOIN pg_catalog.pg_database d ON d.oid = s.subdbid
+// By their JSON, for versions that lack some of the columns.
+const subscriptionSql = `SELECT pg_catalog.json_build_object(
+    'major', pg_catalog.current_setting('server_version_num')::int / 10000,
+    'enabled', s.subenabled, 'publications', s.subpublications,
+    'failover', (pg_catalog.to_jsonb(s) ->> 'subfailover')::boolean,
+    'twoPhase', pg_catalog.to_jsonb(s) ->> 'subtwophasestate' <> 'd')::text AS facts
+  FROM pg_catalog.pg_subscription s JOIN pg_catalog.pg_database d ON d.oid = s.subdbid
   WHERE s.subname = $1 AND d.datname = pg_catalog.current_database()`;
 
 const subscriptions: DeclaredKind = {
@@ -134,27 +136,20 @@ const subscriptions: DeclaredKind = {
     }
     await writeExternalFiles(deps.context, server, deps.secrets, deps.signal);
     const overrides = spec.publicationDBName ? { dbname: spec.publicationDBName } : {};
-    const conninfo = quoteLiteral(relocate(deps.context.settings, buildExternalConninfo(server, overrides)));
+    const conninfo = relocate(deps.context.settings, buildExternalConninfo(server, overrides));
     const name = quoteIdentifier(spec.name);
     const publication = quoteIdentifier(spec.publicationName);
     const bringInLine = async (session: SqlSession) => {
       const [known] = await session.query(subscriptionSql, [spec.name]);
       if (!known) {
         const options = sortedParameters(spec.parameters);
-        const sql = `CREATE SUBSCRIPTION ${name} CONNECTION ${conninfo} PUBLICATION ${publication}${options ? ` WITH (${options})` : ""}`;
+        const sql = `CREATE SUBSCRIPTION ${name} CONNECTION ${quoteLiteral(conninfo)} PUBLICATION ${publication}${options ? ` WITH (${options})` : ""}`;
         await step("while creating subscription", () => session.query(sql));
         return;
       }
-      const [version] = await session.query("SELECT pg_catalog.current_setting('server_version_num')::int AS number");
-      const may = (key: string) =>
-        updatable.has(key) || (key === "two_phase" && Number(version?.["number"]) >= 180_000);
-      const options = sortedParameters(
-        Object.fromEntries(Object.entries(spec.parameters ?? {}).filter(([key]) => may(key))),
-      );
-      const statements = [`SET PUBLICATION ${publication}`, `CONNECTION ${conninfo}`];
-      if (options) statements.push(`SET (${options})`);
-      for (const change of statements) {
-        await step("while patching subscription", () => session.query(`ALTER SUBSCRIPTION ${name} ${change}`));
+      const facts = JSON.parse(String(known["facts"])) as KnownSubscription;
+      for (const sql of alterSubscription(spec, conninfo, facts)) {
+        await step("while patching subscription", () => session.query(sql));
       }
     };
     await inDatabase(deps, spec.dbname, bringInLine, remoteLimitMs);

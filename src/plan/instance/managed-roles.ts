@@ -1,6 +1,6 @@
 // Evaluation of spec.managed.roles against what PostgreSQL has (reference: declarative objects §2.3).
 import type { Cluster } from "../../api/generated/cluster.ts";
-import type { RoleAttributes, RoleOptions, RolePassword } from "../../postgres/role-sql.ts";
+import type { RoleAttributes, RoleGrant, RoleOptions, RolePassword } from "../../postgres/role-sql.ts";
 
 /** An entry of `spec.managed.roles`. */
 export type WantedRole = NonNullable<NonNullable<Cluster["spec"]["managed"]>["roles"]>[number];
@@ -10,6 +10,8 @@ export interface ActualRole extends RoleAttributes {
   name: string;
   comment: string;
   inRoles: readonly string[];
+  /** From PostgreSQL 16 on. */
+  grants?: readonly RoleGrant[];
   hasPassword: boolean;
   /** Milliseconds since 1970; absent when the password never expires. */
   validUntilMs?: number;
