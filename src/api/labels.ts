@@ -41,6 +41,8 @@ export const annotations = {
   skipWalArchiving: "cnpg.io/skipWalArchiving",
   backupLabelFile: "cnpg.io/backupLabelFile",
   backupTablespaceMapFile: "cnpg.io/backupTablespaceMapFile",
+  /** Only warned about. */
+  forceLegacyBackup: "cnpg.io/forceLegacyBackup",
   coredumpFilter: "cnpg.io/coredumpFilter",
   reloadedAt: "cnpg.io/reloadedAt",
   restartedAt: "kubectl.kubernetes.io/restartedAt",

@@ -9,6 +9,7 @@ export type WarningRule =
   | "destination"
   | "duplicate"
   | "five-field-schedule"
+  | "no-effect"
   | "parameter-name"
   | "parameter-value"
   | "plugin-parameters"

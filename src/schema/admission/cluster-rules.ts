@@ -4,10 +4,10 @@ import { checkBackup } from "./backup-rules.ts";
 import { checkBootstrap } from "./bootstrap-rules.ts";
 import { checkSecrets } from "./certificate-rules.ts";
 import { checkEnvironment } from "./environment-rules.ts";
-import { checkExtensions } from "./extension-rules.ts";
+import { checkExtensions, checkExtensionVersion } from "./extension-rules.ts";
 import { checkExternalClusters } from "./external-cluster-rules.ts";
 import { checkImage } from "./image-rules.ts";
-import { checkInstances, checkPrimaryLease, checkServiceAccount } from "./instance-rules.ts";
+import { checkInstances, checkPodSettings, checkPrimaryLease, checkServiceAccount } from "./instance-rules.ts";
 import { checkManagedRoles, checkManagedServices } from "./managed-rules.ts";
 import { checkMetadata } from "./metadata-rules.ts";
 import { checkParameters } from "./parameter-rules.ts";
@@ -43,6 +43,8 @@ export const clusterRules: readonly ClusterRule[] = [
   checkResources,
   checkPlugins,
   checkExtensions,
+  checkExtensionVersion,
   checkServiceAccount,
   checkPrimaryLease,
+  checkPodSettings,
 ];

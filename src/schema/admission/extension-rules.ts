@@ -1,10 +1,23 @@
 import type { Cluster } from "../../api/generated/cluster.ts";
 import { extensionVolumeName } from "../../api/names.ts";
+import { specMajor } from "./default-parameters.ts";
 import { isReservedVariable, reservedVariableMessage } from "./environment-rules.ts";
 import { duplicate, type FieldIssue, forbidden, invalid } from "./field-issue.ts";
 import { type ClusterRule, when } from "./rule.ts";
 
 type Extension = NonNullable<NonNullable<Cluster["spec"]["postgresql"]>["extensions"]>[number];
+
+/** An older PostgreSQL does not start with the `extension_control_path` that extension images need. */
+export const checkExtensionVersion: ClusterRule = (cluster) => {
+  const major = specMajor(cluster);
+  return when(
+    Boolean(cluster.spec.postgresql?.extensions?.length) && major !== undefined && major < 18,
+    forbidden(
+      "spec.postgresql.extensions",
+      `extension images need PostgreSQL 18 or later, and this is ${major}. Use a PostgreSQL image that contains the extension`,
+    ),
+  );
+};
 
 /** Extensions that come as images. */
 export const checkExtensions: ClusterRule = ({ spec }) => {

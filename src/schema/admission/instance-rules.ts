@@ -1,4 +1,5 @@
-import { invalid } from "./field-issue.ts";
+import { annotations } from "../../api/labels.ts";
+import { forbidden, invalid } from "./field-issue.ts";
 import { type ClusterRule, when } from "./rule.ts";
 
 /** How many instances there are and how the primary is updated. */
@@ -76,3 +77,26 @@ export const checkServiceAccount: ClusterRule = ({ spec }) =>
       "serviceAccountName and serviceAccountTemplate are mutually exclusive",
     ),
   );
+
+/** Settings with which Kubernetes refuses a pod: a rollout would delete an instance and could not create it again. */
+export const checkPodSettings: ClusterRule = ({ metadata, spec: { probes, resources } }) => [
+  ...when(
+    Boolean(resources?.claims?.length) && !metadata.annotations?.[annotations.podPatch],
+    forbidden(
+      "spec.resources.claims",
+      `the pods have no resourceClaims to refer to. Add them with the annotation ${annotations.podPatch}, or remove the field`,
+    ),
+  ),
+  ...(["startup", "liveness"] as const).flatMap((probe) => {
+    const threshold = probes?.[probe]?.successThreshold || 1;
+    const message = "Kubernetes allows only 1 for this probe. Remove the field";
+    return when(threshold !== 1, invalid(`spec.probes.${probe}.successThreshold`, threshold, message));
+  }),
+  ...when(
+    probes?.readiness?.terminationGracePeriodSeconds !== undefined,
+    forbidden(
+      "spec.probes.readiness.terminationGracePeriodSeconds",
+      "Kubernetes does not allow it on a readiness probe. Remove the field",
+    ),
+  ),
+];

@@ -5,10 +5,11 @@ import { parseGoDuration } from "../../postgres/go-duration.ts";
 import { type Advice, formatAdvice } from "./advice.ts";
 import { archiveAdvice, archiveChangeAdvice } from "./archive-advice.ts";
 import { specMajor } from "./default-parameters.ts";
+import { noEffectAdvice, noEffectChangeAdvice } from "./no-effect-advice.ts";
 
 /** Things that are accepted and yet deserve a word; `given` is the object before defaults were applied. */
 export function clusterWarnings(given: Cluster): string[] {
-  return [...generalWarnings(given), ...archiveAdvice(given).map(formatAdvice)];
+  return [...generalWarnings(given), ...[...archiveAdvice(given), ...noEffectAdvice(given)].map(formatAdvice)];
 }
 
 /** The warnings that are not about the archive. */
@@ -36,6 +37,7 @@ export function clusterUpdateWarnings(given: Cluster, previous: Cluster): string
     JSON.stringify(previous.spec.bootstrap) !== JSON.stringify(given.spec.bootstrap);
   return [
     ...clusterWarnings(given),
+    ...noEffectChangeAdvice(given, previous).map(formatAdvice),
     ...(changed ? ["spec.bootstrap changed, which has no effect on a cluster that exists"] : []),
     ...[...archiveChangeAdvice(given, previous), ...majorAdvice(given, previous)].map(formatAdvice),
   ];

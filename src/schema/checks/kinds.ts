@@ -31,6 +31,7 @@ import {
   validatePooler,
   validateScheduledBackup,
 } from "../admission/index.ts";
+import { noEffectAdvice, objectStoreNoEffectAdvice } from "../admission/no-effect-advice.ts";
 import { generalWarnings, validationWarnings } from "../admission/warnings.ts";
 import { type CheckOptions, type Problem, refusal, warning } from "./finding.ts";
 import { admissionHint } from "./hints.ts";
@@ -113,6 +114,7 @@ function adviceFor(object: OwnObject): Advice[] {
       return [
         ...generalWarnings(object).map(fromWebhook),
         ...archiveAdvice(object),
+        ...noEffectAdvice(object),
         ...parameterAdvice(object),
         ...sizeAdvice(object),
       ];
@@ -127,7 +129,10 @@ function adviceFor(object: OwnObject): Advice[] {
     case "Database":
       return databaseWarnings(object).map(fromWebhook);
     case "ObjectStore":
-      return destinationAdvice("spec.configuration", object.spec.configuration);
+      return [
+        ...destinationAdvice("spec.configuration", object.spec.configuration),
+        ...objectStoreNoEffectAdvice(object),
+      ];
     case "Pooler":
       return [poolerAdvice, ...poolerWarnings(object).map(fromWebhook)];
     default:
