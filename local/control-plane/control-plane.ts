@@ -17,6 +17,8 @@ const folderPrefix = "cnpg-ts-cp-";
 export interface ControlPlaneOptions {
   /** Whether etcd waits for the disk. @default false */
   fsync?: boolean;
+  /** Further flags of kube-apiserver. */
+  apiServerFlags?: readonly string[];
 }
 
 /** A real etcd and kube-apiserver for one test file: no nodes and no controllers. */
@@ -81,7 +83,7 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
         port,
         serviceSubnet: "10.0.0.0/24",
         serviceAccounts: false,
-      }),
+      }).concat(options.apiServerFlags ?? []),
       join(folder, "kube-apiserver.log"),
     );
     apiServer = started;

@@ -21,6 +21,7 @@ import { isKubeError, type KubeApi, type KubeObject } from "../../ports/kube-api
 import { formatSelector } from "../cache/label-selector.ts";
 import type { OperatorStores } from "../cache/stores.ts";
 import type { StatusClient } from "../instances/status-client.ts";
+import { lacksImageVolumes } from "./image-volumes.ts";
 import type { LeaseSilence } from "./lease-silence.ts";
 
 export interface ObserverOptions {
@@ -53,10 +54,11 @@ export function createClusterObserver(options: ObserverOptions): ClusterObserver
     const name = clusterName(cluster);
     const names = secretNames(cluster);
     const certificates = [names.serverCa, names.clientCa, names.serverTls, names.replicationTls, names.pooler];
-    const [secrets, configMaps, operatorObjects] = await Promise.all([
+    const [secrets, configMaps, operatorObjects, noImageVolumes] = await Promise.all([
       observeContents(stores.secrets, namespace, [...certificates, names.pull, defaultMonitoringName], signal),
       observeContents(stores.configMaps, namespace, [defaultMonitoringName], signal),
       observeOperatorObjects(options, signal),
+      lacksImageVolumes(options.api, cluster, facts.context, signal),
     ]);
     const [lease, serviceAccounts, selectedPods, podMonitor, recoverySnapshots] = await Promise.all([
       observeLease(options, namespace, name, signal),
@@ -96,6 +98,7 @@ export function createClusterObserver(options: ObserverOptions): ClusterObserver
       clusterImageCatalogs: byName(stores.clusterImageCatalogs.list()),
       backups: byName(stores.backups.list(namespace)),
       ...(recoverySnapshots ? { recoverySnapshots } : {}),
+      ...(noImageVolumes ? { noImageVolumes } : {}),
       operatorObjects,
       selectedPods,
       ...(podMonitor ? { podMonitor } : {}),

@@ -60,6 +60,11 @@ export function reportMajorUpgrade(pass: Pass): Wait | null {
 /** Looks the image up; says in words what is missing. */
 export function resolveImage(cluster: Cluster, observed: ObservedCluster): ResolvedImage {
   const { imageName, imageCatalogRef, postgresql } = cluster.spec;
+  if (observed.noImageVolumes) {
+    const reason =
+      "spec.postgresql.extensions needs image volumes, which this Kubernetes does not have: enable the ImageVolume feature gate, or remove the field";
+    return { kind: "failed", reason, event: reason };
+  }
   if (!imageCatalogRef) {
     const image = imageName || observed.operator.context.defaultPostgresImage;
     const majorVersion = imageMajor(image);

@@ -138,6 +138,8 @@ export interface ObservedCluster {
   backups: ByName<Backup>;
   /** Volume snapshots that the first primary is made from, by name; absent once there is one. */
   recoverySnapshots?: ByName<ObservedSnapshot>;
+  /** True when the cluster asks for extension images and the API server has no image volumes. */
+  noImageVolumes?: boolean;
   /** The sources in the operator's namespace, when that is known. */
   operatorObjects: { pullSecret?: Secret; queriesConfigMap?: ConfigMap; queriesSecret?: Secret };
   /** IPs of the pods that each of `spec.podSelectorRefs` matches. */

@@ -158,7 +158,9 @@ export function planConfigurationGate(pass: Pass, sorted: readonly PolledInstanc
     const image = it.pod.spec?.initContainers?.find((init) => init.name === "bootstrap-controller")?.image ?? "";
     // Two PostgreSQL images may accept different parameters.
     const postgres = it.pod.spec?.containers.find((container) => container.name === postgresContainer)?.image;
-    const key = `${image} ${postgres} ${it.status.executableHash}`;
+    // A library is preloaded only where its extension is mounted.
+    const extensions = (it.pod.spec?.volumes ?? []).flatMap((volume) => volume.image?.reference ?? []);
+    const key = `${image} ${postgres} ${extensions} ${it.status.executableHash}`;
     const hashes = byManager.get(key) ?? new Set();
     byManager.set(key, hashes.add(it.status.loadedConfigurationHash ?? ""));
   }

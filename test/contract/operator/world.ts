@@ -1,6 +1,10 @@
 import { readFileSync } from "node:fs";
 import { parseAllDocuments } from "yaml";
-import { type ControlPlane, startControlPlane } from "../../../local/control-plane/control-plane.ts";
+import {
+  type ControlPlane,
+  type ControlPlaneOptions,
+  startControlPlane,
+} from "../../../local/control-plane/control-plane.ts";
 import { choosePort } from "../../../local/process/free-port.ts";
 import { waitFor } from "../../../local/process/wait.ts";
 import type { Cluster } from "../../../src/api/generated/cluster.ts";
@@ -27,8 +31,8 @@ export interface World {
 }
 
 /** An API server on which nothing is installed. */
-export async function startEmptyWorld(): Promise<World> {
-  const controlPlane = await startControlPlane();
+export async function startEmptyWorld(options?: ControlPlaneOptions): Promise<World> {
+  const controlPlane = await startControlPlane(options);
   const api = createKubeApi(loadKubeconfigConnection(controlPlane.kubeconfig), {
     requestsPerSecond: 5_000,
     requestBurst: 5_000,
@@ -43,8 +47,8 @@ export async function startEmptyWorld(): Promise<World> {
   };
 }
 
-export async function startWorld(): Promise<World> {
-  const world = await startEmptyWorld();
+export async function startWorld(options?: ControlPlaneOptions): Promise<World> {
+  const world = await startEmptyWorld(options);
   const { api } = world;
   const manifests = parseAllDocuments(readFileSync("dist/crds/crds.k8s.yaml", "utf8")).map(
     (it) => it.toJS() as KubeObject,

@@ -140,6 +140,16 @@ describe("replicas", () => {
     expect(run(given).steps).toContain("deletePod c-3");
   });
 
+  it("go when only pods with different extensions differ in their configuration's hash", () => {
+    const { cluster, observed } = rolled(resources, { "c-3": { loadedConfigurationHash: "h2" } });
+    const volumes = [{ name: "ext-e", image: { reference: "e:1" } }];
+    const instances = observed.instances.map((it) => {
+      const spec = { containers: [], ...it.pod.spec, volumes: [...(it.pod.spec?.volumes ?? []), ...volumes] };
+      return it.name === "c-3" ? { ...it, pod: { ...it.pod, spec } } : it;
+    });
+    expect(run({ cluster, observed: { ...observed, instances } }).steps).toContain("deletePod c-3");
+  });
+
   it("wait for their turn", () => {
     const { cluster, observed } = rolled(resources);
     const operator = { ...observed.operator, clustersRolloutDelayMs: 60_000 };
