@@ -1,7 +1,7 @@
 // Packs root file systems as images (OCI Image Format 1.1). With one layer and no RUN step there is nothing to execute, so
 // this needs neither root, nor user namespaces, nor a daemon, as container engines do.
 import { randomUUID } from "node:crypto";
-import { mkdir, rename, rm, stat, writeFile } from "node:fs/promises";
+import { mkdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { hashFile, repository } from "./cache.ts";
 import { runCommand } from "./command.ts";
@@ -30,6 +30,36 @@ export async function writeDockerArchive(content: ImageContent, name: string, ar
     const manifest = [{ Config: blobPath(config), RepoTags: [name], Layers: [blobPath(layer)] }];
     await writeFile(join(folder, "manifest.json"), JSON.stringify(manifest));
     await writeTar(folder, ["manifest.json", "blobs"], archive);
+  });
+}
+
+/** Writes a docker-archive of the image in `base` with one more layer, and with other values for some of its variables. */
+export async function extendDockerArchive(
+  base: string,
+  { layOut, env }: { layOut: ImageContent["layOut"]; env: Readonly<Record<string, string>> },
+  name: string,
+  archive: string,
+): Promise<void> {
+  await inScratchFolder(async (folder) => {
+    await runCommand("tar", ["--extract", "--file", base, "--directory", folder]);
+    const read = async (file: string): Promise<unknown> => JSON.parse(await readFile(join(folder, file), "utf8"));
+    const [image] = (await read("manifest.json")) as [{ Config: string; Layers: string[] }];
+    const old = (await read(image.Config)) as { config: { Env: string[] }; rootfs: { diff_ids: string[] } };
+    await layOut(join(folder, "root"));
+    const layer = await addBlob(folder, types.layer, (file) => writeTar(join(folder, "root"), ["."], file));
+    const kept = old.config.Env.filter((it) => !Object.hasOwn(env, it.slice(0, it.indexOf("="))));
+    const config = await addJson(folder, types.config, {
+      ...old,
+      config: { ...old.config, Env: [...kept, ...Object.entries(env).map((pair) => pair.join("="))] },
+      rootfs: { ...old.rootfs, diff_ids: [...old.rootfs.diff_ids, layer.digest] },
+      history: undefined,
+    });
+    const Layers = [...image.Layers, blobPath(layer)];
+    await writeFile(
+      join(folder, "manifest.json"),
+      JSON.stringify([{ Config: blobPath(config), RepoTags: [name], Layers }]),
+    );
+    await writeTar(folder, ["manifest.json", blobPath(config), ...Layers], archive);
   });
 }
 

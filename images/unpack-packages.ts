@@ -59,21 +59,27 @@ export async function unpackHostPackages(names: readonly string[], companions?: 
 
 const stable = "trixie";
 
-/** Unpacks packages of Debian stable for any architecture, without their dependencies; gives the root directory. */
-export async function unpackDebianPackages(names: readonly string[], arch: Architecture): Promise<string> {
+/** Unpacks packages of Debian for any architecture, without their dependencies; gives the root directory. */
+export async function unpackDebianPackages(
+  names: readonly string[],
+  arch: Architecture,
+  suite: string = stable,
+): Promise<string> {
   // These go into images, so they follow Debian's point releases.
   const month = new Date().toISOString().slice(0, 7);
-  return unpackOnce(names, arch, [stable, month], async (apt) => {
+  return unpackOnce(names, arch, [suite, month], async (apt) => {
     const [sources, key] = [join(apt.folder, "sources.list"), join(apt.folder, "debian.asc")];
     await writeFile(key, await readFile(debianKey));
-    await writeFile(sources, `deb [signed-by=${encodeURI(key)}] ${await debianMirror()} ${stable} main\n`);
+    await writeFile(sources, `deb [signed-by=${encodeURI(key)}] ${await debianMirror()} ${suite} main\n`);
     await writeFile(join(apt.folder, "status"), "");
     const settings = Object.entries({
       "Dir::Etc::SourceList": sources,
       "Dir::Etc::SourceParts": "/dev/null",
       "Dir::Etc::Preferences": "/dev/null",
       "Dir::Etc::PreferencesParts": "/dev/null",
-      "APT::Default-Release": stable,
+      "APT::Default-Release": suite,
+      // As for the root file systems: a frozen mirror's lists of sid expire. Their signatures are still checked.
+      "Acquire::Check-Valid-Until": suite === stable,
       "APT::Architecture": arch,
       "APT::Architectures": arch,
     }).flatMap(([name, value]) => ["-o", `${name}=${value}`]);

@@ -8,6 +8,7 @@ export const areas: Readonly<Record<string, readonly string[]>> = {
   instance: ["instance", "launcher", "log", "metrics", "postgres", "sql"].map((folder) => `contract/${folder}/`),
   operator: ["operator", "kube", "pki", "rpc", "runtime"].map((folder) => `contract/${folder}/`),
   cluster: ["e2e/cluster-life", "e2e/certificates", "e2e/bad-input", "e2e/upgrade"],
+  versions: ["e2e/extensions"],
   faults: ["e2e/fencing", "e2e/faults", "e2e/node-faults", "e2e/disk"],
   cli: ["contract/cli/", "contract/monitoring/", "e2e/cli"],
   tooling: [
@@ -63,6 +64,7 @@ const long: Readonly<Record<string, readonly string[]>> = {
     "crash",
     "crash-every-write",
     "hung-disk",
+    "image-volumes",
     "images-and-certificates",
     "own-certificates",
     "plugin-service",
@@ -74,7 +76,16 @@ const long: Readonly<Record<string, readonly string[]>> = {
   "contract/plugin": ["backup-memory", "killed-sidecar", "sidecar-memory"],
   "contract/rpc": ["go-older", "go-patches"],
   "contract/store": ["killed-archiver", "request-sweep"],
-  e2e: ["backup", "cli", "disk", "faults", "node-faults", "snapshots-tablespaces", "upgrade-from-release"],
+  e2e: [
+    "backup",
+    "cli",
+    "disk",
+    "extensions",
+    "faults",
+    "node-faults",
+    "snapshots-tablespaces",
+    "upgrade-from-release",
+  ],
   "e2e/local": ["cluster", "first-use", "interrupted", "new-user", "nodes", "user-kubernetes"],
 };
 

@@ -1,6 +1,7 @@
 import type { S3Credentials } from "../../../local/object-store/seaweed.ts";
 import type { Backup } from "../../../src/api/generated/backup.ts";
 import type { Cluster } from "../../../src/api/generated/cluster.ts";
+import type { TestCluster } from "./cluster.ts";
 import { apply, getObject, localInfo } from "./kubectl.ts";
 import { waitFor } from "./wait.ts";
 
@@ -90,6 +91,14 @@ export async function takeBackup(
   );
   if (backup.status?.phase === "failed") throw new Error(`Backup ${name} failed: ${backup.status.error}`);
   return backup;
+}
+
+/** Waits until the archive holds everything that the primary has committed. */
+export async function waitUntilArchived(cluster: TestCluster): Promise<void> {
+  const primary = await cluster.primary();
+  const segment = await cluster.sql(primary, "select pg_walfile_name(pg_switch_wal() - 1)");
+  const isArchived = `select last_archived_wal >= '${segment}' from pg_stat_archiver`;
+  await waitFor(`${segment} in the archive`, 120_000, async () => (await cluster.sql(primary, isArchived)) === "t");
 }
 
 /** How this machine reaches the local S3 server. */

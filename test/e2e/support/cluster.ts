@@ -49,7 +49,7 @@ export async function createClusterIn(
     metadata: { name, namespace, ...metadata },
     spec: { imageName: "localhost/postgresql:17", storage: { size: "1Gi" }, ...spec },
   });
-  return handle(namespace, name);
+  return clusterIn(namespace, name);
 }
 
 /**
@@ -75,7 +75,8 @@ export function isHealthy({ status }: Cluster, instances: number): boolean {
   return settled && readyInstances === instances && known === instances;
 }
 
-function handle(namespace: string, name: string): TestCluster {
+/** A Cluster that is there. */
+export function clusterIn(namespace: string, name: string): TestCluster {
   const get = async () => {
     const cluster = await getObject<Cluster>(namespace, "clusters.postgresql.cnpg.io", name);
     if (!cluster) throw new Error(`Cluster ${namespace}/${name} does not exist`);
@@ -95,7 +96,7 @@ function handle(namespace: string, name: string): TestCluster {
           const cluster = await get();
           return isHealthy(cluster, instances) ? cluster : undefined;
         },
-        () => describe(namespace, name),
+        () => describeCluster(namespace, name),
       ),
     primary: async () => {
       const current = (await get()).status?.currentPrimary;
@@ -130,7 +131,7 @@ function handle(namespace: string, name: string): TestCluster {
 }
 
 /** What a person would look at first when a cluster is not as it should be. */
-async function describe(namespace: string, name: string): Promise<string> {
+export async function describeCluster(namespace: string, name: string): Promise<string> {
   const selector = ["-l", `${labels.cluster}=${name}`, "-o", "name"];
   const instances = (await kubectl(["get", "pods", "-n", namespace, ...selector])).split("\n").filter(Boolean);
   const parts = await Promise.all([
