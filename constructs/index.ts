@@ -28,6 +28,7 @@ export type {
   ClusterStorage,
   SynchronousOptions,
 } from "./cluster/props.ts";
+export type { GrowthOptions, VolumeGrowthOptions } from "./cluster/volume-growth.ts";
 export { Database, type DatabaseProps, type DatabaseSpec } from "./database/database.ts";
 export { DatabaseRole, type DatabaseRoleProps, type DatabaseRoleSpec } from "./database/database-role.ts";
 export { Publication, type PublicationProps, type PublicationSpec } from "./database/publication.ts";

@@ -33,6 +33,7 @@ import { addPodMonitor } from "./monitoring.ts";
 import { ClusterNetworkPolicy, type Peer } from "./network-policy.ts";
 import { type ClusterProps, type ClusterSpec, clusterKeys } from "./props.ts";
 import { buildClusterSpec } from "./spec.ts";
+import { withVolumeGrowth } from "./volume-growth.ts";
 
 /** How one kind of member is made. */
 interface MemberKind<Options, Spec, Made> {
@@ -55,7 +56,8 @@ export class Cluster extends CustomResource {
     const namespace =
       namespaceFor(scope, props) ?? namespaceOf(props.recovery?.from) ?? namespaceOf(props.backup?.store);
     const spec = forObject("Cluster", name, () => buildClusterSpec(props, namespace));
-    super(scope, id, namespace && namespace !== namespaceFor(scope, props) ? { ...props, namespace } : props, {
+    const annotated = forObject("Cluster", name, () => withVolumeGrowth(props));
+    super(scope, id, namespace && namespace !== namespaceFor(scope, props) ? { ...annotated, namespace } : annotated, {
       apiVersion: cnpgApiVersion,
       kind: "Cluster",
       spec,

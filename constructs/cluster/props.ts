@@ -8,6 +8,7 @@ import type { BackupOptions, RecoveryOptions } from "./archive.ts";
 import type { PoolerOptions, RoleOptions } from "./members.ts";
 import type { MonitoringOptions } from "./monitoring.ts";
 import type { NetworkPolicyOptions } from "./network-policy.ts";
+import type { VolumeGrowthOptions } from "./volume-growth.ts";
 
 /** The whole `spec` of a Cluster, as the API has it. */
 export type ClusterSpec = ClusterObject["spec"];
@@ -51,6 +52,8 @@ export interface ClusterProps extends ResourceProps {
   readonly storage?: ClusterStorage;
   /** Volume of its own for the WAL. @default - the WAL stays on the data volume */
   readonly walStorage?: ClusterStorage;
+  /** Lets volumes grow when they fill up, without a change of the manifest. @default - they keep their size */
+  readonly volumeGrowth?: VolumeGrowthOptions;
   /** CPU and memory of each instance. @default - no requests and no limits */
   readonly resources?: ClusterResources;
   /** PostgreSQL parameters. Numbers, booleans, `Size` and `Duration` are written as PostgreSQL reads them. */
@@ -83,6 +86,7 @@ export const clusterKeys: KeysOf<Omit<ClusterProps, keyof ResourceProps>> = {
   imageCatalog: true,
   storage: true,
   walStorage: true,
+  volumeGrowth: true,
   resources: true,
   parameters: true,
   database: true,

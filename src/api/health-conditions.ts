@@ -14,7 +14,14 @@ export const healthProblems = [
 export type HealthProblem = (typeof healthProblems)[number];
 
 /** Risks that are reported in the same way, while the cluster still counts as healthy. */
-export type HealthWarning = "PeersUnreachable";
+export const healthWarnings = [
+  "PeersUnreachable",
+  "VolumeGrowthInvalid",
+  "VolumeGrowthBlocked",
+  "VolumeAtMaximum",
+] as const;
+
+export type HealthWarning = (typeof healthWarnings)[number];
 
 export function healthConditionType(problem: HealthProblem | HealthWarning): string {
   return `cnpg-ts.dev/${problem}`;

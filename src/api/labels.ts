@@ -80,6 +80,20 @@ export const annotations = {
   noRoomForCpuRequest: "cnpg-ts.dev/noRoomForCpuRequest",
   /** Ours: on a Cluster, `enabled` lets the operator delete and clone again standbys that are stale or damaged. */
   recloneStandbys: "cnpg-ts.dev/recloneStandbys",
+  /** Ours: on a Cluster, `disabled` makes every new replica a clone of the primary. */
+  snapshotReplicas: "cnpg-ts.dev/snapshotReplicas",
+  /** Ours: on a Cluster, seconds without progress after which a replica from snapshots is cloned instead. */
+  snapshotReplicaTimeoutSeconds: "cnpg-ts.dev/snapshotReplicaTimeoutSeconds",
+  /** Ours: on a Cluster, the creation time of the newest Backup that no replica may start from. */
+  skipSnapshotsUntil: "cnpg-ts.dev/skipSnapshotsUntil",
+  /** Ours: on a new replica's data volume, JSON of `SnapshotReplicaNote`; on its Job, the name of the Backup. */
+  snapshotReplica: "cnpg-ts.dev/snapshotReplica",
+  /** Ours: on a Cluster, JSON that says which volumes grow by themselves, and how. */
+  volumeGrowth: "cnpg-ts.dev/volumeGrowth",
+  /** Ours: on a volume, the size that it has grown to by itself. */
+  grownTo: "cnpg-ts.dev/grownTo",
+  /** Ours: on a volume, JSON of `ResizeNote`; on its pod, the sizes that the kubelet is asked to apply. */
+  resize: "cnpg-ts.dev/resize",
   /** On a Cluster: seconds that a recovery waits for a missing WAL file when the archive has later ones. */
   walGapWaitSeconds: "cnpg-ts.dev/walGapWaitSeconds",
 } as const;

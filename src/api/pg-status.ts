@@ -62,6 +62,8 @@ export interface WalReport {
   walEndKnown?: boolean;
   /** Start of the oldest segment in `pg_wal`: a standby behind it cannot stream from here. Only from the current primary. */
   oldestWalLsn?: string;
+  /** Where its history left each of the latest earlier timelines. Only from the current primary. */
+  switchPoints?: Readonly<Record<number, string>>;
 }
 
 /** The backups that an instance is taking. */

@@ -31,3 +31,15 @@ export function compareQuantities(left: string | number, right: string | number)
 function divideUp(dividend: bigint, divisor: bigint): bigint {
   return (dividend + divisor - 1n) / divisor;
 }
+
+/** A quantity as a number of bytes; `undefined` when it is not one. */
+export function parseBytes(value: string | number | undefined): number | undefined {
+  const quantity = value === undefined ? undefined : parseQuantity(value);
+  return quantity === undefined ? undefined : Number(quantity / 10n ** 9n);
+}
+
+/** Bytes in the largest binary unit that gives a whole number, which is how Kubernetes writes them back. */
+export function formatQuantity(bytes: number): string {
+  const unit = Object.entries(binaryPower).findLast(([, power]) => bytes % 2 ** Number(power) === 0);
+  return unit ? `${bytes / 2 ** Number(unit[1])}${unit[0]}` : String(bytes);
+}

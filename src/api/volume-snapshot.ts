@@ -11,6 +11,8 @@ export interface VolumeSnapshot {
     /** When the storage cut it, RFC 3339. */
     creationTime?: string;
     readyToUse?: boolean;
+    /** The smallest volume that it can be restored to. */
+    restoreSize?: string | number;
     /** The last failure of a controller that goes on trying. */
     error?: { message?: string };
   };

@@ -1,7 +1,8 @@
 import { applicationDatabase, clusterName, secretNames } from "../api/cluster-facts.ts";
+import type { Backup } from "../api/generated/backup.ts";
 import type { Cluster } from "../api/generated/cluster.ts";
 import type { EnvVar, Job, JobSpec, ObjectMeta, Volume, VolumeMount } from "../api/generated/kubernetes.ts";
-import { labels } from "../api/labels.ts";
+import { annotations, labels } from "../api/labels.ts";
 import { childNames, instanceName, type JobRole, jobName } from "../api/names.ts";
 import { buildJobAffinity } from "./affinity.ts";
 import { appArmorAnnotations, bootstrapContainer, jobContainer } from "./containers.ts";
@@ -77,6 +78,15 @@ export function buildSnapshotRecoveryJob(
   command.push(...walFlags(cluster));
   const parts = endpointCaParts(options.endpointCa);
   return buildJob(cluster, serial, context, { role: "snapshot-recovery", command, ...parts });
+}
+
+/** The Job that makes a replica of a Backup's snapshots. It gives up after two attempts, because a clone can take its place. */
+export function buildSnapshotReplicaJob(cluster: Cluster, serial: number, context: BuildContext, backup: Backup): Job {
+  const backupLabel = backup.status?.backupLabelFile ?? "";
+  const job = buildSnapshotRecoveryJob(cluster, serial, context, { immediate: true, backupLabel });
+  const marks = { ...job.metadata.annotations, [annotations.snapshotReplica]: backup.metadata.name ?? "" };
+  const spec = { template: {}, ...job.spec, backoffLimit: 1 };
+  return { ...job, metadata: { ...job.metadata, annotations: marks }, spec };
 }
 
 /** What distinguishes one job from another. */

@@ -9,6 +9,7 @@ import { watchArchiveGaps } from "./backup/gap-watch.ts";
 import { followPluginWindow } from "./backup/plugin-window.ts";
 import { quitSidecars } from "./bootstrap/sidecars.ts";
 import { loadServerCertificate } from "./configuration/certificates.ts";
+import { VolumeMeter } from "./data/volume-meter.ts";
 import { DeclaredObjects } from "./declarative/declared-objects.ts";
 import { startWithoutCluster } from "./kube/cached-start.ts";
 import { ClusterWatch } from "./kube/cluster-watch.ts";
@@ -134,6 +135,7 @@ export async function runInstance(
     addressOf: (voter) => addressOf(context, voter),
   });
   const postmaster = new Postmaster(context, host);
+  const meter = new VolumeMeter(context);
   let finished = false;
   const ownPod = { kube, namespace: settings.namespace, podName: settings.podName, podUid };
   const terminate = () => void lifecycle.terminateOnSignal(() => wasDeletedByForce(ownPod));
@@ -141,6 +143,7 @@ export async function runInstance(
     if (finished) return;
     finished = true;
     if (code === 0) await archiveFinalWal(context);
+    else await meter.leaveLastReading();
     stop.abort();
     await Promise.all([remote.close(), local.close(), metrics.close(), statusCollector.close(), backups.close()]);
     await Promise.all([wal.close(), plugins.close()]);
@@ -227,6 +230,7 @@ export async function runInstance(
       isHolder: () => lease.right !== undefined,
       isRenewing: () => lease.renewing,
       report: () => ({ ...lease.report(), ...volumes.report(), ...backups.report() }),
+      volumeUsage: () => meter.read(),
       update: (request, exchange) => upgrade.answer(request, exchange),
       promise: (request) => answerPromise({ context, promise: (question) => lease.promise(question) }, request),
       release: (request) => takeRelease({ context, note: (notice) => lease.noteRelease(notice) }, request),

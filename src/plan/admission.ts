@@ -16,7 +16,7 @@ export function judgeAdmission(cluster: Cluster, admission: AdmissionContext): A
   const { settings } = admission;
   const preserved = applyDefaults(cluster, { mode: "preserve", settings });
   if (!sameJson(preserved.spec, cluster.spec)) return { kind: "defaulted", cluster: preserved };
-  const issues = validateClusterCreate(cluster, admission);
+  const issues = validateClusterCreate(cluster, { ...admission, isStored: true });
   if (issues.length > 0) return { kind: "rejected", issues };
   // Where validation was switched off, what only the operator decides still is the operator's.
   const enforced = applyDefaults(cluster, { mode: "enforce", settings });

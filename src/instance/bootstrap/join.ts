@@ -44,14 +44,21 @@ export async function waitForServer(
   }
 }
 
-/** Clones the primary into a new standby's data folder (reference: instance manager §9.3). May be killed and run again at any point. */
-export async function joinInstance(context: InstanceContext, cluster: Cluster): Promise<void> {
-  const { files, paths, logger, settings } = context;
+/** Installs the replication certificate and waits for the primary; gives its host. */
+export async function reachPrimary(context: InstanceContext, cluster: Cluster): Promise<string> {
+  const { logger, settings } = context;
   const secrets = new SecretReader(context.kube, context.clock, settings.namespace);
   const certificates = await refreshCertificates(context, cluster, secrets);
   for (const problem of certificates.problems) logger.warning("A certificate file is missing", problem);
   const host = settings.parentNode ?? settings.primaryHost;
   await waitForServer(context, host, { limitMs: (cluster.spec.startDelay ?? defaultStartDelaySeconds) * 1000 });
+  return host;
+}
+
+/** Clones the primary into a new standby's data folder (reference: instance manager §9.3). May be killed and run again at any point. */
+export async function joinInstance(context: InstanceContext, cluster: Cluster): Promise<void> {
+  const { files, paths, settings } = context;
+  const host = await reachPrimary(context, cluster);
   await clearTarget(context);
   await markCopy(context);
   await copyPrimary(context, { folder: paths.pgData, host, walFolder: settings.pgWal });

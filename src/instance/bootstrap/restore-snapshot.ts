@@ -1,11 +1,12 @@
 // `instance restoresnapshot`: a data folder that came as a snapshot of a volume (reference: instance manager §9.6).
 import type { Cluster } from "../../api/generated/cluster.ts";
-import { mySlotName, writeStandbyOverride } from "../configuration/configuration-files.ts";
+import { catchUpMarker } from "../data/catch-up.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { createPodPlugins } from "../plugins/pod-plugins.ts";
 import { moveWalToVolume } from "../reconcile/wal-volume.ts";
 import { finishRecovery } from "./finish-recovery.ts";
 import { askingConfiguration, recoverySourceOf, withRecoveryWal } from "./recovery-wal.ts";
+import { prepareSnapshotReplica } from "./snapshot-replica.ts";
 
 export interface SnapshotOptions {
   /** For a new replica of a cluster that runs. */
@@ -41,10 +42,10 @@ export async function restoreSnapshot(
     throw new Error(`${paths.pgData} holds no PostgreSQL data: check what the volume was made from`);
   }
   await removeLeftovers(context);
+  await files.remove(catchUpMarker(context));
   if (options.immediate) {
-    await writeStandbyOverride(context, { slotName: mySlotName(context, cluster) });
-    await files.writeAtomic(paths.standbySignal, "", 0o600);
-    return;
+    await writeDecoded(context, "backup_label", options.backupLabel);
+    return prepareSnapshotReplica(context, cluster);
   }
   if (!cluster.spec.bootstrap?.recovery) throw new Error("spec.bootstrap.recovery is not set");
   const source = recoverySourceOf(cluster);

@@ -4,7 +4,8 @@ import type { BasebackupInfo, PostgresStatus, ReplicationInfo, ReplicationSlotIn
 import { reportsPendingRestart } from "../../plan/instance/pending-restart.ts";
 import { canLowerOnReplica } from "../../postgres/hot-standby.ts";
 import { compareLsn, formatLsn } from "../../postgres/lsn.ts";
-import { parseWalSegment, walSegmentStart } from "../../postgres/wal-name.ts";
+import { parseTimelineHistory } from "../../postgres/timeline-history.ts";
+import { formatHistoryName, parseWalSegment, walSegmentStart } from "../../postgres/wal-name.ts";
 import { findMissingDatabases } from "../data/data-check.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { reportsUnavailable } from "../instance-state.ts";
@@ -21,6 +22,8 @@ export interface ManagerIdentity {
 
 /** A status query that hangs must not hold up the next one for long. */
 const queryTimeoutMs = 10_000;
+/** Keeps the status of an old cluster small. */
+const reportedSwitches = 16;
 
 const commonFacts = `
   SELECT pg_is_in_recovery() AS recovering,
@@ -189,6 +192,12 @@ export class StatusCollector {
     const segments = (await files.list(paths.pgWal)).flatMap((name) => parseWalSegment(name) ?? []);
     const [oldest] = segments.sort((a, b) => a.log - b.log || a.segment - b.segment);
     if (oldest) status.cnpgTs = { ...status.cnpgTs, oldestWalLsn: formatLsn(walSegmentStart(oldest, segmentBytes)) };
+    const { timeLineID = 1 } = status;
+    const text = timeLineID > 1 && (await files.read(`${paths.pgWal}/${formatHistoryName(timeLineID)}`));
+    if (!text) return;
+    const latest = (parseTimelineHistory(text) ?? []).slice(-reportedSwitches);
+    const switchPoints = Object.fromEntries(latest.map((it) => [it.timeline, formatLsn(it.switchPoint)]));
+    status.cnpgTs = { ...status.cnpgTs, switchPoints };
   }
 
   async #fillPendingRestart(status: PostgresStatus): Promise<void> {

@@ -13,6 +13,7 @@ import {
 } from "../../plan/instance/probes.ts";
 import { trusting } from "../../runtime/tls-trust.ts";
 import { within } from "../../runtime/within.ts";
+import { CatchUp } from "../data/catch-up.ts";
 import { lookForDataDamage } from "../data/data-check.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { mightBeUnavailable } from "../instance-state.ts";
@@ -35,6 +36,7 @@ export class ProbeChecks {
   readonly #context: InstanceContext;
   readonly #postmaster: Postmaster;
   readonly #sql: LocalSql;
+  readonly #catchUp: CatchUp;
   /** Called when liveness finds this primary alone. */
   readonly #onIsolated: (isolated: boolean) => void;
 
@@ -47,6 +49,7 @@ export class ProbeChecks {
     this.#context = context;
     this.#postmaster = postmaster;
     this.#sql = sql;
+    this.#catchUp = new CatchUp(context, sql);
     this.#onIsolated = onIsolated;
   }
 
@@ -65,8 +68,8 @@ export class ProbeChecks {
     const probe = kind === "startup" ? cluster?.spec.probes?.startup : cluster?.spec.probes?.readiness;
     const problem = await this.#check(probe?.type ?? "pg_isready", probe?.maximumLag);
     // Only readiness: a new container would have the same files.
-    const damage = problem === undefined && kind === "readiness" ? await lookForDataDamage(this.#context) : undefined;
-    return formatProbeAnswer(kind, problem ?? damage);
+    if (problem !== undefined || kind !== "readiness") return formatProbeAnswer(kind, problem);
+    return formatProbeAnswer(kind, (await lookForDataDamage(this.#context)) ?? (await this.#catchUp.check()));
   }
 
   async #check(strategy: string, maximumLag: number | string | undefined): Promise<string | undefined> {

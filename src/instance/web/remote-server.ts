@@ -1,6 +1,7 @@
 import { createServer as createHttpServer, type Server as HttpServer, type IncomingMessage } from "node:http";
 import { createServer as createHttpsServer, type Server as HttpsServer } from "node:https";
 import type { TLSSocket } from "node:tls";
+import { type VolumeUsage, volumeUsagePath } from "../../api/volume-usage.ts";
 import type { BackupMode } from "../backup/backup-mode.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { promisePath, releasePath } from "../lease/promise-client.ts";
@@ -24,6 +25,7 @@ export interface RemoteServerDeps extends StatusAnswerDeps {
   backupMode: BackupMode;
   /** Whether the last renewal of the primary Lease succeeded. */
   isRenewing: () => boolean;
+  volumeUsage: () => Promise<VolumeUsage>;
   /** Answers a holder that asks for a promise. */
   promise: (request: IncomingMessage) => Promise<HttpAnswer>;
   /** Takes what a holder tells of its end. */
@@ -55,6 +57,8 @@ export function remoteHandler(deps: RemoteServerDeps): HttpHandler {
     switch (url.pathname) {
       case "/pg/status":
         return answerStatus(deps);
+      case volumeUsagePath:
+        return jsonAnswer(200, await deps.volumeUsage());
       case promisePath:
         return deps.promise(request);
       case releasePath:

@@ -31,6 +31,7 @@ import type { ManagerUploads } from "../instances/manager-uploads.ts";
 import type { ClusterPlugins } from "../plugins/without-plugins.ts";
 import { createWithDefaultCpu } from "./create-instance-pod.ts";
 import { executeCertificate } from "./execute-certificate.ts";
+import { executeGrowth } from "./execute-growth.ts";
 import { factsOf, isRefusal, makesSurrounding, NotOwnedError } from "./refusal.ts";
 import type { DemotedPrimary } from "./replica-transition.ts";
 import { resourceTypeOf } from "./resource-types.ts";
@@ -90,7 +91,8 @@ export async function executeActions(
         refusal ??= error;
         continue;
       }
-      const isOptional = (action.kind === "patch" || action.kind === "delete") && action.bestEffort;
+      const isOptional =
+        action.kind === "growVolume" || ((action.kind === "patch" || action.kind === "delete") && action.bestEffort);
       if (!isOptional) throw error;
       logger.warning("Optional action failed", { action: name, reason: action.reason, error });
       if (action.kind === "patch" && action.failureEvent) {
@@ -123,6 +125,13 @@ async function executeOne(run: Run, action: ClusterAction): Promise<void> {
       return patch(run, action.target, action.patch);
     case "delete":
       return remove(run, action.target, action.propagation);
+    case "growVolume": {
+      const { target, event: type, reason: message } = action;
+      const isAccepted = await executeGrowth(action, (change) => patch(run, target, change));
+      if (isAccepted && type)
+        run.options.events.record(targetOf(run.cluster), { type, reason: "GrowingVolume", message });
+      return;
+    }
     case "issueCertificate":
       return executeCertificate({ ...run.options, cluster: run.cluster, signal: run.signal }, action.certificate);
     case "createCredentials": {

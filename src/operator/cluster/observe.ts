@@ -3,6 +3,7 @@ import type { Cluster } from "../../api/generated/cluster.ts";
 import type { Lease, ServiceAccount } from "../../api/generated/kubernetes.ts";
 import { labels } from "../../api/labels.ts";
 import { defaultMonitoringName } from "../../api/names.ts";
+import { wantsVolumeGrowth } from "../../api/volume-growth.ts";
 import type { ObservedCertificate } from "../../build/certificates.ts";
 import { ownsObject } from "../../build/metadata.ts";
 import type { LazyStore } from "../../kube/lazy-store.ts";
@@ -21,8 +22,10 @@ import { isKubeError, type KubeApi, type KubeObject } from "../../ports/kube-api
 import { formatSelector } from "../cache/label-selector.ts";
 import type { OperatorStores } from "../cache/stores.ts";
 import type { StatusClient } from "../instances/status-client.ts";
+import { readVolumeUsage } from "../instances/volume-readings.ts";
 import { lacksImageVolumes } from "./image-volumes.ts";
 import type { LeaseSilence } from "./lease-silence.ts";
+import { observeReplicaSnapshots } from "./replica-snapshots.ts";
 
 export interface ObserverOptions {
   api: KubeApi;
@@ -67,6 +70,8 @@ export function createClusterObserver(options: ObserverOptions): ClusterObserver
       observePodMonitor(options, cluster, signal),
       observeRecoverySnapshots(options, cluster, signal),
     ]);
+    const ownVolumes = () => stores.persistentVolumeClaims.list(namespace).filter((it) => ownsObject(cluster, it));
+    const replicaSnapshots = await observeReplicaSnapshots(options, cluster, ownVolumes, signal);
     const ofCluster = stores.pods.list(namespace).filter((it) => it.metadata.labels?.[labels.cluster] === name);
     return {
       pods: sorted(ofCluster.filter((it) => ownsObject(cluster, it))),
@@ -77,7 +82,7 @@ export function createClusterObserver(options: ObserverOptions): ClusterObserver
           .list(namespace)
           .filter((it) => isOrphan(it) && it.metadata.labels?.[labels.cluster] === name),
       ),
-      volumes: sorted(stores.persistentVolumeClaims.list(namespace).filter((it) => ownsObject(cluster, it))),
+      volumes: sorted(ownVolumes()),
       jobs: sorted(stores.jobs.list(namespace).filter((it) => ownsObject(cluster, it))),
       nodes: byName(stores.nodes.list()),
       instances: [],
@@ -99,6 +104,7 @@ export function createClusterObserver(options: ObserverOptions): ClusterObserver
       backups: byName(stores.backups.list(namespace)),
       ...(recoverySnapshots ? { recoverySnapshots } : {}),
       ...(noImageVolumes ? { noImageVolumes } : {}),
+      ...(replicaSnapshots ? { replicaSnapshots } : {}),
       operatorObjects,
       selectedPods,
       ...(podMonitor ? { podMonitor } : {}),
@@ -116,9 +122,14 @@ export function createClusterObserver(options: ObserverOptions): ClusterObserver
     const serverCa = secret ? secretText(secret, "ca.crt") : undefined;
     const pods = stores.pods.list(namespace).filter((it) => ownsObject(cluster, it) && isActivePod(it));
     return Promise.all(
-      pods.map((pod) =>
-        options.statusClient.poll(pod, serverCa, signal, planStatusLimit(pod.metadata.name ?? "", lease, unchangedMs)),
-      ),
+      pods.map(async (pod) => {
+        const limitMs = planStatusLimit(pod.metadata.name ?? "", lease, unchangedMs);
+        const [polled, usage] = await Promise.all([
+          options.statusClient.poll(pod, serverCa, signal, limitMs),
+          wantsVolumeGrowth(cluster) && readVolumeUsage(options.statusClient, pod, serverCa, signal, limitMs),
+        ]);
+        return usage ? { ...polled, usage } : polled;
+      }),
     );
   }
 

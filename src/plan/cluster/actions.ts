@@ -1,4 +1,5 @@
 import type { ObjectMeta } from "../../api/generated/kubernetes.ts";
+import type { ResizeNote } from "../../api/volume-growth.ts";
 import type { CertificateAction } from "../../build/certificates.ts";
 
 /** Any object that a plan writes; it tells its own kind. */
@@ -45,6 +46,15 @@ export type ClusterAction =
       reason: string;
     }
   | { kind: "delete"; target: ObjectRef; propagation: "Foreground" | "Background"; bestEffort: boolean; reason: string }
+  /** Raises a claim's request, as a best effort. Once that is accepted, `reason` is recorded as an event of type `event`. */
+  | {
+      kind: "growVolume";
+      target: ObjectRef;
+      size: string;
+      note: ResizeNote;
+      event: "Normal" | "Warning" | undefined;
+      reason: string;
+    }
   /** A certificate, key included, is made at execution. */
   | { kind: "issueCertificate"; certificate: CertificateAction; reason: string }
   /** The password is drawn at execution. */

@@ -4,7 +4,7 @@ import { isFenced, parseFencing, parsePvcStatus } from "../../api/markers.ts";
 import { phases } from "../../api/phases.ts";
 import { buildInstancePod, recordPodSpec } from "../../build/instance-pod.ts";
 import { pvcStatusPatch } from "../../build/metadata-repair.ts";
-import { buildPvc, expectedPvcs, volumeSource } from "../../build/pvcs.ts";
+import { expectedPvcs, volumeSource } from "../../build/pvcs.ts";
 import { refTo } from "./actions.ts";
 import { mayGetDefaultCpu } from "./default-cpu.ts";
 import { firstPrimarySources, isFirstBoot, isPrimaryWell, planInstanceJob } from "./instance-jobs.ts";
@@ -12,6 +12,7 @@ import { hasPrepared, instanceOfJob, isJobComplete } from "./jobs.ts";
 import { draftCluster, type Pass, recordEvent, setPhase, type Wait } from "./pass.ts";
 import { isActivePod, isAlivePod, isEndedPod, isReadyPod, roleOf, startProblem, unschedulableMessage } from "./pods.ts";
 import { reportProblems } from "./problems.ts";
+import { buildGrownPvc, snapshotSource, sourceBackup } from "./replica-volumes.ts";
 import type { ClassifiedVolumes, VolumeGroup } from "./volumes.ts";
 
 /** Removes pods that have ended by themselves; their volumes stay and get new ones. */
@@ -167,11 +168,11 @@ function expectedNames(pass: Pass, group: VolumeGroup): string[] {
 /** Creates the volumes that instances should have and lack, for example after a WAL volume was added to the spec. */
 export function planMissingVolumes(pass: Pass, group: VolumeGroup): void {
   const sources = firstPrimarySources(pass, group.instance);
+  const backup = sourceBackup(pass, group.instance);
   for (const expected of expectedPvcs(pass.cluster, group.instance)) {
     if (!group.missing.includes(expected.name) || expected.role === "PG_DATA") continue;
-    const source = sources && volumeSource(expected, sources);
-    const { context } = pass.observed.operator;
-    const volume = buildPvc(draftCluster(pass), group.serial, expected, context, source ? { source } : {});
+    const source = backup ? snapshotSource(backup, expected) : sources && volumeSource(expected, sources);
+    const volume = buildGrownPvc(pass, group.serial, expected, source);
     const reason = `instance ${group.instance} lacks volume ${expected.name}`;
     pass.actions.push({ kind: "create", object: { ...volume }, mustOwn: true, reason });
   }

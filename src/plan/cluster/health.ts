@@ -1,4 +1,9 @@
-import { type HealthProblem, healthConditionType, healthProblems } from "../../api/health-conditions.ts";
+import {
+  type HealthProblem,
+  type HealthWarning,
+  healthConditionType,
+  healthProblems,
+} from "../../api/health-conditions.ts";
 import { annotations } from "../../api/labels.ts";
 import { phases } from "../../api/phases.ts";
 import { type ClusterCondition, findCondition, withCondition, withoutCondition } from "./conditions.ts";
@@ -8,7 +13,12 @@ import { lookAgain, type Pass, recordEvent, setPhase } from "./pass.ts";
 const suspected = "Suspected";
 
 /** Sets a problem's condition, or removes it when there are no messages. One event follows once it has lasted `graceMs`. */
-export function reportHealth(pass: Pass, problem: HealthProblem, messages: readonly string[], graceMs = 0): void {
+export function reportHealth(
+  pass: Pass,
+  problem: HealthProblem | HealthWarning,
+  messages: readonly string[],
+  graceMs = 0,
+): void {
   const type = healthConditionType(problem);
   if (messages.length === 0) {
     pass.status = withoutCondition(pass.status, type);

@@ -4,6 +4,7 @@ import { recloneHint, reportHealth } from "./health.ts";
 import type { PolledInstance } from "./observed.ts";
 import type { Pass } from "./pass.ts";
 import { crashingContainer, hasExitedWith } from "./pods.ts";
+import { snapshotNote } from "./replica-volumes.ts";
 
 /** Restarts and instance manager upgrades end well within this time, in milliseconds. */
 const graceMs = 30_000;
@@ -16,6 +17,8 @@ export function reportInstanceHealth(pass: Pass, instances: readonly PolledInsta
   const unresponsive: string[] = [];
   for (const instance of instances) {
     const { name, pod } = instance;
+    // It is silent, then unready, for as long as it replays.
+    if (snapshotNote(pass, name)) continue;
     const container = crashingContainer(pod);
     if (hasExitedWith(pod, exitCodeDataDamaged)) {
       damaged.push(`The data directory of ${name} is damaged; its log names the files. ${recloneHint(name)}`);

@@ -1,3 +1,4 @@
+import type { Backup } from "../../api/generated/backup.ts";
 import type { Job, Pod } from "../../api/generated/kubernetes.ts";
 import { annotations, labels } from "../../api/labels.ts";
 import { phases } from "../../api/phases.ts";
@@ -7,6 +8,7 @@ import {
   buildJoinJob,
   buildPgBaseBackupJob,
   buildSnapshotRecoveryJob,
+  buildSnapshotReplicaJob,
 } from "../../build/jobs.ts";
 import { present } from "../../build/present.ts";
 import type { PvcSources } from "../../build/pvcs.ts";
@@ -16,19 +18,26 @@ import { instanceOfJob, isJobComplete, isJobFailed } from "./jobs.ts";
 import { draftCluster, type Pass, type Wait } from "./pass.ts";
 import { isAlivePod, startProblem, stuckMs } from "./pods.ts";
 import { reportProblems } from "./problems.ts";
+import { snapshotNote, sourceBackup } from "./replica-volumes.ts";
 
 /**
  * Makes the Job that fills an instance's empty volumes, for the first primary or for a replica. It is also the way back
- * when the operator ended between the volume and its Job.
+ * when the operator ended between the volume and its Job. `backup` holds the snapshots that a replica's volumes are made from.
  */
-export function planInstanceJob(pass: Pass, instance: { instance: string; serial: number }): Wait | null {
+export function planInstanceJob(
+  pass: Pass,
+  instance: { instance: string; serial: number },
+  backup: Backup | undefined = sourceBackup(pass, instance.instance),
+): Wait | null {
+  if (!backup && snapshotNote(pass, instance.instance))
+    return { requeueAfterMs: 1_000, because: `the Backup that ${instance.instance} starts from was deleted` };
   const isFirst = isFirstPrimary(pass, instance.instance);
   if (!isFirst && !canClone(pass)) {
     return { requeueAfterMs: 1_000, because: `${instance.instance} can be cloned once the primary is ready` };
   }
   const source = isFirst ? chooseBootstrapSource(pass.cluster, pass.observed) : undefined;
   if (source?.kind === "blocked") return { requeueAfterMs: source.requeueAfterMs, because: source.because };
-  const job = source ? buildFirstJob(pass, source, instance.serial) : buildReplicaJob(pass, instance.serial);
+  const job = source ? buildFirstJob(pass, source, instance.serial) : buildReplicaJob(pass, instance.serial, backup);
   const leftover = pass.observed.jobs.find((it) => it.metadata.name === job.metadata.name);
   if (leftover) return planLeftoverRemoval(pass, leftover);
   const reason = isFirst
@@ -51,8 +60,10 @@ export function firstPrimarySources(pass: Pass, instance: string): PvcSources | 
   return source.kind === "snapshots" ? source.sources : undefined;
 }
 
-function buildReplicaJob(pass: Pass, serial: number): Job {
-  return buildJoinJob(draftCluster(pass), serial, pass.observed.operator.context);
+function buildReplicaJob(pass: Pass, serial: number, backup: Backup | undefined): Job {
+  const cluster = draftCluster(pass);
+  const { context } = pass.observed.operator;
+  return backup ? buildSnapshotReplicaJob(cluster, serial, context, backup) : buildJoinJob(cluster, serial, context);
 }
 
 function buildFirstJob(pass: Pass, source: Exclude<BootstrapSource, { kind: "blocked" }>, serial: number): Job {
@@ -98,6 +109,7 @@ export function isFirstBoot(pass: Pass): boolean {
     (it) =>
       isJobComplete(it) &&
       firsts.includes(it.metadata.labels?.[labels.jobRole]) &&
+      it.metadata.annotations?.[annotations.snapshotReplica] === undefined &&
       instanceOfJob(it) === pass.status.currentPrimary,
   );
 }
@@ -147,7 +159,7 @@ function isPodOf(job: Job, pod: Pod): boolean {
 }
 
 /** The error of each Job's latest failed attempt. */
-function lastFailures(pass: Pass, jobs: readonly Job[]): { reason: string; message: string }[] {
+export function lastFailures(pass: Pass, jobs: readonly Job[]): { reason: string; message: string }[] {
   return jobs.flatMap((job) =>
     pass.observed.jobPods
       .filter((pod) => isPodOf(job, pod))
@@ -162,12 +174,13 @@ function lastFailures(pass: Pass, jobs: readonly Job[]): { reason: string; messa
 
 /** A Job that gave up needs a person: which one, and where to look. */
 export function waitForFailedJobs(pass: Pass): Wait | null {
-  const failed = pass.observed.jobs.filter(isJobFailed).map((it) => it.metadata.name);
+  const jobs = pass.observed.jobs.filter((it) => isJobFailed(it) && !it.metadata.deletionTimestamp);
+  const failed = jobs.map((it) => it.metadata.name);
   if (failed.length === 0) return null;
   const because =
     `Instance creation failed for the following jobs: ${failed.join(", ")}. ` +
     "Check the job logs to investigate the cause of the failure.";
-  reportProblems(pass, phases.unrecoverable, because, lastFailures(pass, pass.observed.jobs.filter(isJobFailed)));
+  reportProblems(pass, phases.unrecoverable, because, lastFailures(pass, jobs));
   return { requeueAfterMs: 5_000, because };
 }
 

@@ -22,12 +22,17 @@ import type { Pooler } from "../../api/generated/pooler.ts";
 import type { Pause } from "../../api/pause.ts";
 import type { PostgresStatus } from "../../api/pg-status.ts";
 import type { VolumeFailure } from "../../api/volume-failure.ts";
+import type { VolumeSnapshot } from "../../api/volume-snapshot.ts";
+import type { VolumeUsage } from "../../api/volume-usage.ts";
 import type { ObservedCertificate } from "../../build/certificates.ts";
 import type { BuildContext } from "../../build/context.ts";
 import type { ObservedPlugins } from "./observed-plugins.ts";
 
 /** What the primary of a cluster that is being demoted told of its control file. */
 export type ObservedControlData = { kind: "read"; text: string } | { kind: "unknown"; reason: string };
+
+/** How full an instance's volumes are; an older instance manager does not support the question. */
+export type ObservedUsage = VolumeUsage | "unsupported" | "unknown";
 
 /** An instance whose status call succeeded in this pass. Destructive steps take only this kind. */
 export interface AnsweredInstance {
@@ -37,6 +42,8 @@ export interface AnsweredInstance {
   /** Readiness as the API server tells it. */
   ready: boolean;
   status: PostgresStatus;
+  /** Asked for only where volumes may grow. */
+  usage?: ObservedUsage;
 }
 
 /** An instance that was asked and whose state is unknown. */
@@ -53,6 +60,7 @@ export interface SilentInstance {
   volumeFailure?: VolumeFailure;
   /** It answered that its PostgreSQL is intact but cannot report now. */
   pause?: Pause;
+  usage?: ObservedUsage;
 }
 
 export type PolledInstance = AnsweredInstance | SilentInstance;
@@ -140,6 +148,8 @@ export interface ObservedCluster {
   recoverySnapshots?: ByName<ObservedSnapshot>;
   /** True when the cluster asks for extension images and the API server has no image volumes. */
   noImageVolumes?: boolean;
+  /** Volume snapshots of the namespace; present only while a replica is missing or starts from some. */
+  replicaSnapshots?: ByName<VolumeSnapshot>;
   /** The sources in the operator's namespace, when that is known. */
   operatorObjects: { pullSecret?: Secret; queriesConfigMap?: ConfigMap; queriesSecret?: Secret };
   /** IPs of the pods that each of `spec.podSelectorRefs` matches. */

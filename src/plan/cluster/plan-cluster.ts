@@ -45,12 +45,14 @@ import { planReplicaTransition, waitForReplicaPromotion } from "./replica-cluste
 import { planNewReplicas, reportingInstances } from "./replicas.ts";
 import { primaryState, waitForPromotion } from "./roles.ts";
 import { planConfigurationGate, planRollout } from "./rollout.ts";
+import { followSnapshotReplicas, planSnapshotFallback } from "./snapshot-replicas.ts";
 import { planStaleStandbys } from "./stale-standbys.ts";
 import { recomputeStatus } from "./status.ts";
 import { reportStreaming, waitForStreaming } from "./streaming.ts";
 import { planStuckPods } from "./stuck-pods.ts";
 import { planUnschedulablePods } from "./unschedulable.ts";
 import { planVolumeChanges } from "./volume-changes.ts";
+import { planVolumeGrowth } from "./volume-growth.ts";
 import { classifyVolumes } from "./volumes.ts";
 
 /** What one pass is to do. */
@@ -125,9 +127,11 @@ const healthyLookMs = 60_000;
 /** Who is primary comes before everything else: no missing object or broken image may stand in the way of a failover. */
 function planAvailability(pass: Pass, sorted: readonly PolledInstance[]): Wait | null {
   recordInstanceReport(pass, sorted);
+  planVolumeGrowth(pass);
   reportInstanceHealth(pass, sorted);
   planStaleStandbys(pass, sorted);
   planDefaultCpuFallback(pass);
+  followSnapshotReplicas(pass);
   reportStreaming(pass, sorted);
   reportMultiplePrimaries(pass, sorted);
   reportBlockedFailover(pass, sorted);
@@ -174,6 +178,7 @@ function waitForDiskSpaceUnlessGrowing(pass: Pass, sorted: readonly PolledInstan
 
 function planResources(pass: Pass, sorted: readonly PolledInstance[]): Wait | null {
   return runStages(pass, [
+    planSnapshotFallback,
     planEndedPods,
     (it) => planDeadVolumes(it, sorted),
     planUnschedulablePods,

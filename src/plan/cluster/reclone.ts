@@ -8,6 +8,7 @@ import type { PolledInstance } from "./observed.ts";
 import { type Pass, recordEvent, type Wait } from "./pass.ts";
 import { hasExitedWith } from "./pods.ts";
 import { planInstanceRemoval } from "./removal.ts";
+import { snapshotNote } from "./replica-volumes.ts";
 import { isBehindRetainedWal } from "./stale-standbys.ts";
 
 /** Time for a stale standby to catch up from the archive, in milliseconds. */
@@ -22,6 +23,8 @@ export function planReclone(pass: Pass): Wait | null {
   for (const instance of pass.observed.instances) {
     const { name } = instance;
     if (name === pass.status.currentPrimary || isFenced(parseFencing(pass.cluster), name)) continue;
+    // Its own fallback also rules out the snapshots, which would otherwise be used again.
+    if (snapshotNote(pass, name)) continue;
     const reason = recloneReason(pass, instance);
     if (reason === undefined) continue;
     const because = `Deleting ${name} and its volumes to clone it again: ${reason}`;

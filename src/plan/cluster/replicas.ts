@@ -1,14 +1,17 @@
 import { clusterName } from "../../api/cluster-facts.ts";
 import { parseNodeSerial } from "../../api/markers.ts";
-import { instanceName } from "../../api/names.ts";
+import { instanceName, jobName } from "../../api/names.ts";
 import { phases } from "../../api/phases.ts";
-import { buildPvcs, expectedPvcs } from "../../build/pvcs.ts";
+import { expectedPvcs } from "../../build/pvcs.ts";
+import { withGrownSizes } from "./grown-sizes.ts";
 import { canClone, isFirstBoot, planInstanceJob } from "./instance-jobs.ts";
 import { instanceOfJob, isJobComplete } from "./jobs.ts";
 import type { PolledInstance } from "./observed.ts";
 import { draftCluster, flushStatus, type Pass, recordEvent, setPhase, type Wait } from "./pass.ts";
 import { crashingContainer } from "./pods.ts";
+import { buildReplicaPvc } from "./replica-volumes.ts";
 import { freeSerials } from "./serials.ts";
+import { chooseReplicaSource } from "./snapshot-choice.ts";
 
 /** Instances that are there for the operator to count on: ready, or kept from being so on purpose. */
 export function reportingInstances(instances: readonly PolledInstance[]): PolledInstance[] {
@@ -47,20 +50,25 @@ export function planNewReplicas(pass: Pass): Wait | null {
   const instances = serials.map((serial) => ({ serial, instance: instanceName(name, serial) }));
   for (const { instance } of instances)
     recordEvent(pass, "Normal", "CreatingInstance", `Creating instance ${instance}`);
-  const because = `Creating replica ${instances.map((it) => `${it.instance}-join`).join(", ")}`;
+  const source = chooseReplicaSource(withGrownSizes(draftCluster(pass), pass.observed.volumes), pass.observed);
+  if (source.kind === "clone" && source.because)
+    recordEvent(pass, "Normal", "SnapshotNotUsed", `Cloning the primary. ${source.because}`);
+  const backup = source.kind === "snapshots" ? source.backup : undefined;
+  const role = backup ? "snapshot-recovery" : "join";
+  const because = `Creating replica ${instances.map((it) => jobName(it.instance, role)).join(", ")}`;
   setPhase(pass, phases.creatingReplica, because);
   flushStatus(pass, because);
   let wait: Wait | null = null;
   for (const { serial, instance } of instances) {
-    for (const volume of buildPvcs(draftCluster(pass), serial, pass.observed.operator.context)) {
+    for (const expected of expectedPvcs(pass.cluster, instance)) {
       pass.actions.push({
         kind: "create",
-        object: { ...volume },
+        object: { ...buildReplicaPvc(pass, serial, expected, source) },
         mustOwn: true,
-        reason: `${instance} is to be cloned`,
+        reason: backup ? `${instance} is to start from Backup ${backup.metadata.name}` : `${instance} is to be cloned`,
       });
     }
-    wait = planInstanceJob(pass, { instance, serial }) ?? wait;
+    wait = planInstanceJob(pass, { instance, serial }, backup) ?? wait;
   }
   return wait ?? { requeueAfterMs: 5_000, because };
 }

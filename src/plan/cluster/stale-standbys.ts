@@ -58,7 +58,7 @@ function oldestWal(pass: Pass, standby: AnsweredInstance): Lsn | undefined {
   return parseLsn(answeringPrimary(pass)?.status.cnpgTs?.oldestWalLsn ?? "");
 }
 
-function answeringPrimary(pass: Pass): AnsweredInstance | undefined {
+export function answeringPrimary(pass: Pass): AnsweredInstance | undefined {
   const primary = pass.observed.instances.find((it) => it.name === pass.status.currentPrimary);
   return primary?.kind === "answered" ? primary : undefined;
 }

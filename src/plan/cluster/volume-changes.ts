@@ -1,9 +1,10 @@
 import type { PersistentVolumeClaim } from "../../api/generated/kubernetes.ts";
 import { parseNodeSerial } from "../../api/markers.ts";
 import { parseQuantity } from "../../api/quantity.ts";
-import { buildPvc, type ExpectedPvc, expectedPvcs, requestedSize } from "../../build/pvcs.ts";
+import { type ExpectedPvc, expectedPvcs, requestedSize } from "../../build/pvcs.ts";
 import { refTo } from "./actions.ts";
-import { draftCluster, type Pass, type Wait } from "./pass.ts";
+import type { Pass, Wait } from "./pass.ts";
+import { buildGrownPvc } from "./replica-volumes.ts";
 
 type Storage = ExpectedPvc["storage"];
 
@@ -23,7 +24,7 @@ function planNewVolumes(pass: Pass): boolean {
     for (const expected of expectedPvcs(pass.cluster, pod.metadata.name ?? "")) {
       // A data volume that is gone is never replaced under a pod: the instance has to be made anew.
       if (names.has(expected.name) || expected.role === "PG_DATA") continue;
-      const volume = buildPvc(draftCluster(pass), serial, expected, pass.observed.operator.context);
+      const volume = buildGrownPvc(pass, serial, expected);
       const reason = `instance ${pod.metadata.name} lacks volume ${expected.name}`;
       pass.actions.push({ kind: "create", object: { ...volume }, mustOwn: true, reason });
       created = true;

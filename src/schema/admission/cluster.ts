@@ -4,19 +4,24 @@ import { applyDefaults } from "./defaults.ts";
 import { type FieldIssue, formatFieldIssue } from "./field-issue.ts";
 import type { AdmissionContext } from "./settings.ts";
 import { checkUpdate } from "./update-rules.ts";
+import { checkVolumeSettings } from "./volume-settings.ts";
 import { isValidationDisabled } from "./warnings.ts";
 
 /** What is wrong with a new cluster, its defaults applied; nothing when its annotation turns validation off. */
 export function validateClusterCreate(cluster: Cluster, context: AdmissionContext): FieldIssue[] {
   if (isValidationDisabled(cluster)) return [];
-  return unique(clusterRules.flatMap((rule) => rule(cluster, context)));
+  const settings = context.isStored ? [] : checkVolumeSettings(cluster);
+  return unique([...clusterRules.flatMap((rule) => rule(cluster, context)), ...settings]);
 }
 
 /** What is wrong with a changed cluster, its defaults applied; those of the previous object are applied here. */
 export function validateClusterUpdate(next: Cluster, previous: Cluster, context: AdmissionContext): FieldIssue[] {
   if (isValidationDisabled(next)) return [];
   const before = applyDefaults(previous, { mode: "preserve", settings: context.settings });
-  return unique([...clusterRules.flatMap((rule) => rule(next, context)), ...checkUpdate(next, before)]);
+  // An error that is stored already must not block other changes, least of all the operator's own.
+  const known = new Set(checkVolumeSettings(before).map(formatFieldIssue));
+  const settings = checkVolumeSettings(next).filter((issue) => !known.has(formatFieldIssue(issue)));
+  return unique([...clusterRules.flatMap((rule) => rule(next, context)), ...checkUpdate(next, before), ...settings]);
 }
 
 function unique(issues: readonly FieldIssue[]): FieldIssue[] {

@@ -1,7 +1,6 @@
-/** Whether a value is an object with keys. */
-export function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
+import { isObject } from "../../api/json-object.ts";
+
+export { isObject };
 
 /** Whether two values are the same data; the order of keys does not count. */
 export function isSameData(a: unknown, b: unknown): boolean {

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { pluginHealthPort, pluginPort } from "../../../constructs/plugin/names.ts";
 import { backupPhases } from "../../../src/api/backup-phases.ts";
 import { ports } from "../../../src/api/constants.ts";
-import { healthConditionType, healthProblems } from "../../../src/api/health-conditions.ts";
+import { healthConditionType, healthProblems, healthWarnings } from "../../../src/api/health-conditions.ts";
 import { annotations } from "../../../src/api/labels.ts";
 import { phases } from "../../../src/api/phases.ts";
 import { snapshotAnnotations } from "../../../src/api/volume-snapshot.ts";
@@ -50,7 +50,7 @@ it("lists every phase", () => {
 });
 
 it("lists every health condition, and only conditions and events that exist", () => {
-  const health = [...healthProblems, "PeersUnreachable"].map(healthConditionType);
+  const health = [...healthProblems, ...healthWarnings].map(healthConditionType);
   const conditions = names("status", "Conditions");
   expect(conditions).toEqual(expect.arrayContaining(health));
   const others = [...conditions.filter((type) => !health.includes(type)), ...names("status", "Events")];
