@@ -9,6 +9,8 @@ export const healthProblems = [
   "InstanceUnresponsive",
   "InstanceNotReady",
   "StandbyNotStreaming",
+  "MajorUpgradeFailed",
+  "MajorUpgradeBlocked",
 ] as const;
 
 export type HealthProblem = (typeof healthProblems)[number];

@@ -94,6 +94,10 @@ export const annotations = {
   grownTo: "cnpg-ts.dev/grownTo",
   /** Ours: on a volume, JSON of `ResizeNote`; on its pod, the sizes that the kubelet is asked to apply. */
   resize: "cnpg-ts.dev/resize",
+  /** Ours: on a major upgrade Job, a hash of the images and settings that it was built from. */
+  upgradeAttempt: "cnpg-ts.dev/upgradeAttempt",
+  /** Ours: on a Cluster, the `upgradeAttempt` that failed and is not repeated. */
+  failedMajorUpgrade: "cnpg-ts.dev/failedMajorUpgrade",
   /** On a Cluster: seconds that a recovery waits for a missing WAL file when the archive has later ones. */
   walGapWaitSeconds: "cnpg-ts.dev/walGapWaitSeconds",
 } as const;

@@ -98,6 +98,8 @@ export class ArchiveMonitor {
     const segmentBytes = this.#ownHeader?.segmentBytes ?? described?.info.xlogSegmentSize;
     if (segmentBytes === undefined || isIllegible(catalog)) return undefined;
     let starts = this.#startsOf(catalog, user);
+    // Until its first backup, an upgraded cluster would be checked from the old version's WAL on, which ends before its own.
+    if (starts.length === 0 && splitBySystem(catalog.backups, user.systemId).foreign.length > 0) return undefined;
     const gaps = await this.#gaps.find(archive, {
       timeline: user.timeline,
       segmentBytes,

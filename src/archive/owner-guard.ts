@@ -2,6 +2,7 @@ import { posix } from "node:path";
 import { describeForeignOwner, type ForeignOwner, mayContinue } from "../barman/ownership.ts";
 import { parseWalHeader, walHeaderBytes } from "../barman/wal-header.ts";
 import type { BulkFiles } from "../ports/bulk-files.ts";
+import { parseUpgradeOrigin, upgradeOriginFile } from "../postgres/upgrade-origin.ts";
 import { readFileStart, readLocalSystemId, readOwner } from "./archive-owner.ts";
 import { WalError } from "./wal-error.ts";
 import type { OpenArchive } from "./wal-index.ts";
@@ -28,11 +29,18 @@ export class OwnerGuard {
     // PostgreSQL retries forever, and a refusal lists the whole archive: it stands while its evidence does.
     const known = this.#refusedFor;
     const owner = known && (await store.head(known.key, { signal })) ? known : await readOwner(this.#archive, systemId);
-    if (owner.kind === "foreign" && !(header && mayContinue(header, owner.header, skipsEmptyCheck))) {
+    const isPermitted = skipsEmptyCheck || (owner.kind === "foreign" && (await this.#wasUpgradedFrom(owner, path)));
+    if (owner.kind === "foreign" && !(header && mayContinue(header, owner.header, isPermitted))) {
       this.#refusedFor = owner;
       const reason = describeForeignOwner(owner, store.location, systemId);
       throw new WalError("conflict", `cannot archive ${posix.basename(path)}: ${reason}`);
     }
     this.#passed = true;
+  }
+
+  /** Preallocated segments can put the new system's WAL any distance beyond the old one's. */
+  async #wasUpgradedFrom({ header }: ForeignOwner, walPath: string): Promise<boolean> {
+    const bytes = await readFileStart(this.#bulk, posix.join(walPath, "../..", upgradeOriginFile), 1024);
+    return parseUpgradeOrigin(Buffer.from(bytes).toString())?.systemId === header.systemId;
   }
 }

@@ -4,6 +4,7 @@ import { positionOf, type SurveyQuery, type WalSurvey } from "../barman/wal-surv
 import { listAll, type ObjectStore, ObjectStoreError } from "../ports/object-store.ts";
 import { switchPointOf } from "../postgres/timeline-history.ts";
 import { listWalObjects, readHistories } from "./archive-reader.ts";
+import { readTimelineLimit, readWalFormat } from "./own-timelines.ts";
 
 const timelineOf = (name: string) => Number.parseInt(name.slice(0, 8), 16);
 
@@ -29,11 +30,17 @@ export async function surveyWal(store: ObjectStore, keys: ServerKeys, query: Sur
   for await (const name of segments(timelineOf(query.segment), query.segment)) {
     survey.present ||= name === query.segment;
     if (name.startsWith(query.segment)) continue;
-    survey.later = name;
+    // The old version's WAL ends before that of the upgrade begins.
+    const later = await readWalFormat(store, keys, name);
+    const own = later === undefined ? undefined : await readWalFormat(store, keys, query.start);
+    if ((later ?? 0) <= (own ?? Number.POSITIVE_INFINITY)) survey.later = name;
     break;
   }
+  const limit = await readTimelineLimit(store, keys, query.start);
+  if (limit !== undefined) survey.timelineLimit = limit;
   const firsts: string[] = [];
   for (const timeline of new Set(folders.map(timelineOf))) {
+    if (timeline > (limit ?? timeline)) continue;
     const first = timeline > query.timeline ? (await segments(timeline, query.start).next()).value : undefined;
     if (first) firsts.push(first);
   }

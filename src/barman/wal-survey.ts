@@ -16,6 +16,8 @@ export interface WalSurvey {
   present: boolean;
   /** The next segment of the same timeline that is there. */
   later?: string | undefined;
+  /** The last timeline to follow, if the ones above it are another major version's. */
+  timelineLimit?: number | undefined;
   /** The newest timeline above the followed one that has WAL after the start. */
   newer?:
     | {

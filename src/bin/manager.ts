@@ -4,10 +4,7 @@ import { Command, CommanderError, Option } from "commander";
 type Flags = Record<string, string | boolean | undefined>;
 
 /** Commands of the original that this version does not carry out. */
-const missingCommands: readonly (readonly [group: string, name: string])[] = [
-  ["instance", "upgrade"],
-  ["pgbouncer", "run"],
-];
+const missingCommands: readonly (readonly [group: string, name: string])[] = [["pgbouncer", "run"]];
 
 function addLogFlags(command: Command): Command {
   return command
@@ -79,6 +76,22 @@ function addRestoreSnapshot(instance: Command): void {
     });
 }
 
+function addUpgrade(instance: Command): void {
+  const upgrade = instance.command("upgrade").description("convert the data directory to a new major version");
+  addLogFlags(upgrade.command("prepare").argument("<target>").description("copy this image's programs")).action(
+    async (target: string) => {
+      const { prepareUpgradeCommand } = await import("../instance/commands.ts");
+      await prepareUpgradeCommand(target);
+    },
+  );
+  addInstanceFlags(upgrade.command("execute").argument("<bindir-file>").description("run pg_upgrade")).action(
+    async (bindirFile: string, flags: Flags) => {
+      const { upgradeCommand } = await import("../instance/commands.ts");
+      await upgradeCommand(flags, bindirFile);
+    },
+  );
+}
+
 function addInstance(program: Command): void {
   const instance = program.command("instance").description("manage one PostgreSQL instance");
   addInit(instance);
@@ -102,6 +115,7 @@ function addInstance(program: Command): void {
       await restoreCommand(flags);
     });
   addRestoreSnapshot(instance);
+  addUpgrade(instance);
   addInstanceFlags(instance.command("run").description("run the instance"))
     .option("--pprof-server", "serve profiles of this process on port 6060 of localhost")
     .option("--status-port-tls", "serve the status port over TLS")

@@ -13,8 +13,8 @@ import { extensionMounts, extensionVolumes } from "./volumes.ts";
 const oldFolder = `${paths.scratch}/old`;
 
 /**
- * The Job that upgrades the primary's data to the target version: an init container notes where the old programs are, the
- * job itself runs in the target's image. It is tried once.
+ * The Job that upgrades the primary's data to the target version: an init container copies the old programs, and the
+ * Job itself runs in the target's image. A pod that is killed is replaced and resumes; an error that it reports is final.
  */
 export function buildMajorUpgradeJob(cluster: Cluster, serial: number, context: BuildContext): Job {
   const current = cluster.status?.pgDataImageInfo;
@@ -33,9 +33,15 @@ export function buildMajorUpgradeJob(cluster: Cluster, serial: number, context: 
     mounts: extensionMounts("new", "/new-extensions", extensions),
   });
   const template = job.spec?.template ?? {};
+  const podFailurePolicy = { rules: [{ action: "FailJob", onExitCodes: { operator: "In", values: [1] } }] };
   return {
     ...job,
-    spec: { ...job.spec, backoffLimit: 0, template: withPreparation(cluster, serial, context, template) },
+    spec: {
+      ...job.spec,
+      backoffLimit: 3,
+      podFailurePolicy,
+      template: withPreparation(cluster, serial, context, template),
+    },
   };
 }
 
@@ -51,6 +57,7 @@ function withPreparation(
   const prepare = present<Container>({
     ...shared,
     command: [paths.manager, "instance", "upgrade", "prepare", oldFolder],
+    terminationMessagePolicy: "FallbackToLogsOnError",
   });
   const role = { [labels.legacyRole]: "primary", [labels.instanceRole]: "primary" };
   return {

@@ -1,7 +1,10 @@
+import { formatUpgradeReport } from "../api/major-upgrade.ts";
 import { parseRedoEnd } from "../plan/instance/recovery-end.ts";
 import type { PostmasterHost } from "../ports/postmaster-host.ts";
 import { DirectHost } from "../process/direct-host.ts";
+import { createFiles } from "../process/files.ts";
 import { openLauncherChannel } from "../process/launcher-channel.ts";
+import { createProcesses } from "../process/processes.ts";
 import { collectAtOnce, keepHeapSmall } from "../runtime/garbage-collection.ts";
 import { profiled } from "../runtime/profiled.ts";
 import { systemClock } from "../runtime/system-clock.ts";
@@ -118,5 +121,21 @@ export function restoreSnapshotCommand(flags: InstanceFlags & LogFlags, options:
     const { restoreSnapshot } = await import("./bootstrap/restore-snapshot.ts");
     const restore = () => restoreSnapshot(context, cluster, options);
     await (options.immediate ? restore() : withRecoveryReport(context, cluster, restore));
+  });
+}
+
+/** `instance upgrade prepare` */
+export async function prepareUpgradeCommand(target: string): Promise<void> {
+  const { copyOldPrograms } = await import("./major-upgrade/old-programs.ts");
+  await copyOldPrograms({ files: createFiles(), processes: createProcesses() }, target);
+}
+
+/** `instance upgrade execute` */
+export function upgradeCommand(flags: InstanceFlags & LogFlags, bindirFile: string): Promise<void> {
+  return runJob(flags, async (context, cluster) => {
+    const { upgradeDataDirectory } = await import("./major-upgrade/job.ts");
+    const report = await upgradeDataDirectory(context, cluster, bindirFile);
+    context.logger.info("The data directory is upgraded", { notes: report.notes });
+    await writeTerminationMessage({ message: formatUpgradeReport(report) });
   });
 }

@@ -8,7 +8,7 @@ function isMissing(error: unknown): boolean {
 }
 
 /** Forces a folder's entries to disk, so that a rename survives a crash. */
-async function syncFolder(path: string): Promise<void> {
+export async function syncFolder(path: string): Promise<void> {
   const folder = await fs.open(path, fsConstants.O_RDONLY);
   try {
     await folder.sync();

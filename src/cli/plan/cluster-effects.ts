@@ -1,4 +1,5 @@
 // What the operator does when an admitted Cluster, or an object that it refers to, changes.
+
 import { clusterName, isReplicaCluster } from "../../api/cluster-facts.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
 import { annotations } from "../../api/labels.ts";
@@ -6,7 +7,8 @@ import { isFenced, parseFencing } from "../../api/markers.ts";
 import { instanceName } from "../../api/names.ts";
 import { readClusterStores, storeNames } from "../../barman/cluster-stores.ts";
 import { sameJson } from "../../build/same-json.ts";
-import { planImage, reportMajorUpgrade, resolveImage } from "../../plan/cluster/image.ts";
+import { planImage, resolveImage } from "../../plan/cluster/image.ts";
+import { findUpgradeObstacles } from "../../plan/cluster/major-upgrade/begin.ts";
 import { beginPass } from "../../plan/cluster/pass.ts";
 import { planPendingRestart } from "../../plan/instance/pending-restart.ts";
 import { buildSettings } from "../../postgres/custom-conf.ts";
@@ -30,13 +32,15 @@ export function clusterEffects(before: ClusterWorld, wanted: ClusterWorld, compl
     effects.push(effect("warning", `${blocked.because} in these files, so image changes are not predicted`));
   } else if (blocked) return [effect("refusal", `the operator stops reconciling: ${blocked.because}`)];
   const after = { ...wanted, cluster: { ...wanted.cluster, status: pass.status } };
-  if (major !== undefined && current > 0 && major > current) {
-    const outcome = reportMajorUpgrade(pass)?.because;
-    effects.push(effect("major-upgrade", `PostgreSQL ${current} to ${major}${outcome ? `: ${outcome}` : ""}`));
-  }
+  const isUpgrade = major !== undefined && current > 0 && major > current;
+  const obstacles = isUpgrade ? findUpgradeObstacles(after.cluster, { majorVersion: major }) : [];
+  if (isUpgrade)
+    effects.push(effect("major-upgrade", `PostgreSQL ${current} to ${major}: ${describeUpgrade(after, obstacles)}`));
   effects.push(...archiveEffects(before, after), ...lifecycleEffects(before.cluster, after.cluster));
   if (complete) effects.push(...missingStores(after));
   if (isHibernated(before.cluster) || isHibernated(after.cluster)) return effects;
+  // Every pod is created anew, with the new settings.
+  if (isUpgrade && obstacles.length === 0) return [...effects, ...volumeEffects(before, after)];
   const settings = settingsEffects(before.cluster, after.cluster, current);
   return [
     ...effects,
@@ -44,6 +48,17 @@ export function clusterEffects(before: ClusterWorld, wanted: ClusterWorld, compl
     ...settings.effects,
     ...rolloutEffects(before, after, settings.pending),
   ];
+}
+
+function describeUpgrade({ cluster, stores }: ClusterWorld, obstacles: readonly string[]): string {
+  if (obstacles.length > 0) return `it does not begin, because ${obstacles.join("; ")}`;
+  return [
+    `${isHibernated(cluster) ? "once the cluster wakes, " : ""}every instance stops while pg_upgrade converts the primary`,
+    ...(cluster.spec.instances > 1 ? ["The standbys are then deleted and cloned again"] : []),
+    ...(archiveLocation(cluster, stores)
+      ? ["Take a backup afterwards: earlier ones restore only the old version"]
+      : []),
+  ].join(". ");
 }
 
 /** Fills in the status of a running cluster, which a manifest lacks. */

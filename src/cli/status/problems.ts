@@ -82,6 +82,8 @@ const conditionRemedies: Partial<Record<HealthProblem, string>> = {
   InstanceUnresponsive: "Check the node, free connection slots, and traffic from the operator to port 8000",
   InstanceNotReady: "Check the failing probe",
   StandbyNotStreaming: "Read the standby's log; check network policies for port 5432",
+  MajorUpgradeFailed: "Remove the cause and try again, or set the old image",
+  MajorUpgradeBlocked: "Remove the cause, or set the old image",
 };
 
 function conditionProblems({ cluster }: StatusFacts, { name, namespace }: ClusterReport): Problem[] {

@@ -7,6 +7,7 @@ import { formatSettings } from "../../postgres/configuration.ts";
 import { buildExternalConninfo, findExternalCluster } from "../../postgres/conninfo.ts";
 import { buildSettings } from "../../postgres/custom-conf.ts";
 import { raiseHotStandbyValues } from "../../postgres/hot-standby.ts";
+import { upgradeOriginFile } from "../../postgres/upgrade-origin.ts";
 import { mySlotName, writeStandbyOverride } from "../configuration/configuration-files.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { relocate } from "../instance-paths.ts";
@@ -56,6 +57,8 @@ export async function finishRecovery(
     settings: { ...settings, environment: { ...settings.environment, ...plan.environment } },
   };
   await recover(recovering, cluster, plan.configuration, guard);
+  // From here on the cluster has timelines and an archive of its own.
+  await files.remove(`${paths.pgData}/${upgradeOriginFile}`);
   await writeStandbyOverride(context, { slotName: mySlotName(context, cluster) });
 }
 

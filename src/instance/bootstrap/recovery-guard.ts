@@ -1,6 +1,8 @@
 // Stands between a recovery and its archive, and aborts PostgreSQL before it promotes at an early end (ADR 0020).
+
 import type { Cluster } from "../../api/generated/cluster.ts";
 import { annotations } from "../../api/labels.ts";
+import { timelineOf } from "../../barman/wal-names.ts";
 import { damageMarker, type WalSurvey } from "../../barman/wal-survey.ts";
 import {
   adviseTarget,
@@ -12,6 +14,7 @@ import {
 } from "../../plan/instance/recovery-end.ts";
 import type { RecoveryTarget } from "../../plan/instance/recovery-settings.ts";
 import { abortRecoveryCode } from "../../plan/instance/wal.ts";
+import { parseWalFileName } from "../../postgres/wal-name.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import type { WalAnswer, WalRequests } from "../wal/wal-requests.ts";
 
@@ -42,6 +45,9 @@ export class RecoveryGuard {
   #check: Promise<EarlyEnd | undefined> | undefined;
   #unreachable: string | undefined;
   #backupId: string | undefined;
+  /** The segment in which the backup begins. */
+  #start: string | undefined;
+  #startSurvey: Promise<WalSurvey | undefined> | undefined;
 
   constructor(context: InstanceContext, cluster: Cluster, archive: Pick<WalRequests, "restore" | "survey">) {
     this.#context = context;
@@ -59,6 +65,7 @@ export class RecoveryGuard {
     state.redoEnd = undefined;
     const label = (await files.read(`${paths.pgData}/backup_label`)) ?? "";
     this.#backupId ??= this.#target?.backupID || /^LABEL: Barman backup .* (\d{8}T\d{6})$/m.exec(label)?.[1];
+    this.#start ??= /^START WAL LOCATION: .*\(file (\w{24})\)$/m.exec(label)?.[1];
   }
 
   /** Answers PostgreSQL's restore_command. */
@@ -69,11 +76,26 @@ export class RecoveryGuard {
       if (message !== undefined) return { code: abortRecoveryCode, message };
     }
     const answer = await this.#archive.restore(name, destination);
+    if (answer.code === 0 && (await this.#isOfAnotherMajor(name))) {
+      this.#trace.note(name, false);
+      return { code: 1, message: "" };
+    }
     if (answer.code === abortRecoveryCode) this.#unreachable = `${name} cannot be restored: ${answer.message}`;
     // Reported as absent for now: PostgreSQL reads ahead, and its target may lie before this file.
     else if (answer.message.includes(damageMarker)) this.#trace.damaged.set(name, answer.message);
     this.#trace.note(name, answer.code === 0);
     return answer;
+  }
+
+  /** While PostgreSQL counts up to the latest timeline, it must not reach one from the other side of a major upgrade. */
+  async #isOfAnotherMajor(name: string): Promise<boolean> {
+    const file = parseWalFileName(name);
+    const start = this.#start;
+    const isCounting = !this.#trace.stop && (this.#target?.targetTLI || "latest") === "latest";
+    if (file?.kind !== "history" || !isCounting || !start || file.timeline <= timelineOf(start)) return false;
+    const query = { segment: start, start, timeline: timelineOf(start) };
+    this.#startSurvey ??= this.#archive.survey(query).catch(() => undefined);
+    return file.timeline > ((await this.#startSurvey)?.timelineLimit ?? file.timeline);
   }
 
   /** Call when PostgreSQL has stopped without promoting. Resolves when the recovery can resume; throws the best explanation. */

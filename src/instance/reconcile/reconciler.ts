@@ -18,6 +18,9 @@ import type { PrimaryLease } from "../lease/primary-lease.ts";
 import type { VolumeWatch } from "../lease/volume-watch.ts";
 import { LocalSql, passLimits } from "../local-sql.ts";
 import { passFields } from "../log/pass-fields.ts";
+import { settleMajorUpgrade } from "../major-upgrade/settle.ts";
+import { UpgradeStatistics } from "../major-upgrade/statistics.ts";
+import { UpgradeRefusal } from "../major-upgrade/volume.ts";
 import type { Lifecycle } from "../postmaster/lifecycle.ts";
 import type { Postmaster } from "../postmaster/postmaster.ts";
 import type { ClusterStatusWriter } from "./cluster-status.ts";
@@ -54,6 +57,7 @@ export class Reconciler {
   readonly #role: RoleStep;
   readonly #guard: DefinitionGuard;
   readonly #checks: ConfigurationChecks;
+  readonly #statistics: UpgradeStatistics;
   #initialized = false;
   /** Passes in a row that failed. */
   #failures = 0;
@@ -76,6 +80,7 @@ export class Reconciler {
       hba: new AccessFileCheck(options.context, "hba"),
       ident: new AccessFileCheck(options.context, "ident"),
     };
+    this.#statistics = new UpgradeStatistics(options.context);
     this.#guard = new DefinitionGuard(options.manager, options.context.logger);
   }
 
@@ -145,6 +150,7 @@ export class Reconciler {
       const requeueMs = errorDelayMs(this.#failures);
       logger.error("Reconciler error", { error, retryAfterMs: requeueMs });
       this.#endWithoutSpace(error);
+      if (error instanceof UpgradeRefusal) void this.#options.lifecycle.terminate("error", 1);
       return requeueMs;
     } finally {
       this.#passTarget = undefined;
@@ -185,7 +191,10 @@ export class Reconciler {
     const { cluster, heldBack } = definition;
     if (!heldBack) await this.#clearArchiveMarker(cluster);
 
-    if (!heldBack && !this.#initialized && postmaster.pid === undefined) await finishClone(context);
+    if (!heldBack && !this.#initialized && postmaster.pid === undefined) {
+      await settleMajorUpgrade(context, cluster);
+      await finishClone(context);
+    }
     // Before the files: the sooner a moved target is seen, the shorter nobody takes writes; and a full disk stops neither.
     if (this.#initialized) {
       const early = await this.#role.decide(cluster, signal);
@@ -221,6 +230,7 @@ export class Reconciler {
     await refreshExternalFiles(context, cluster, secrets, { which: "others", signal });
     if (context.data.knownRole === "standby") await keepStandbyNote(context, this.#options.podUid);
     else await dropStandbyNote(context);
+    if (context.data.knownRole === "primary") this.#statistics.follow();
     return requeueMs;
   }
 

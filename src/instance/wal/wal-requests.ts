@@ -1,3 +1,4 @@
+import { basename } from "node:path";
 import { isReplicaCluster } from "../../api/cluster-facts.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
 import { parseTargetPrimary } from "../../api/pg-status.ts";
@@ -18,15 +19,17 @@ import {
 import type { Clock } from "../../ports/clock.ts";
 import type { Files } from "../../ports/files.ts";
 import type { Logger } from "../../ports/logger.ts";
+import { formatHistoryName } from "../../postgres/wal-name.ts";
 import type { PodPlugins } from "../plugins/pod-plugins.ts";
 import type { ClusterStatusWriter } from "../reconcile/cluster-status.ts";
-import { archiveFile } from "./archive-file.ts";
+import { type ArchiveFileRequest, archiveFile } from "./archive-file.ts";
 import {
   archivingCondition,
   showsCondition,
   unconfiguredArchiving,
   type WantedCondition,
 } from "./archiving-condition.ts";
+import { firstOwnTimeline } from "./earlier-timelines.ts";
 import { restoreFile, type SourceReport } from "./restore-file.ts";
 import { StandbyFetcher } from "./standby-fetcher.ts";
 import type { InTreeWal } from "./wal-sources.ts";
@@ -84,6 +87,9 @@ export class WalRequests {
   /** The condition as last sent: while the watch is behind, a steady state costs no request. */
   #sent: { wanted: WantedCondition; atMs: number } | undefined;
 
+  /** The Cluster by which the last file was archived. */
+  #archivedBy: Cluster | undefined;
+
   constructor(deps: WalDeps) {
     this.#deps = deps;
     this.#standby = new StandbyFetcher({ ...deps, fetch: (name, path) => this.#fetch(name, path) });
@@ -122,7 +128,7 @@ export class WalRequests {
     }
     try {
       const request = { cluster, by: decision.by, path: this.#absolute(path), lookAhead: true };
-      const result = await archiveFile(this.#deps, request);
+      const result = await this.#archiveFile(request);
       this.#report(result === "nobody" ? unconfiguredArchiving : archivingCondition(""));
       return { code: 0, message: "" };
     } catch (error) {
@@ -145,7 +151,36 @@ export class WalRequests {
     const by = chooseArchiver(cluster);
     if (by.kind === "none") return false;
     const request = { cluster, by, path: this.#absolute(path), lookAhead: false };
-    return (await archiveFile(this.#deps, request)) === "archived";
+    return (await this.#archiveFile(request)) === "archived";
+  }
+
+  async #archiveFile(request: ArchiveFileRequest): Promise<"archived" | "nobody"> {
+    if (await this.#isTakenByEarlierSystem(request)) return "archived";
+    const { pgDataImageInfo: current, targetPgDataImageInfo: target } = request.cluster.status ?? {};
+    const isUpgrading = (target?.majorVersion ?? 0) > (current?.majorVersion ?? 0);
+    // A serverName that changes with the major version is meant for the new one. The last WAL belongs with the old backups.
+    const before = isUpgrading ? this.#archivedBy : undefined;
+    const by = before && chooseArchiver(before);
+    const used = before && by && by.kind !== "none" ? { ...request, cluster: before, by } : request;
+    try {
+      const result = await archiveFile(this.#deps, used);
+      this.#archivedBy = used.cluster;
+      return result;
+    } catch (error) {
+      // Its credentials may have gone with it.
+      if (isUpgrading) this.#archivedBy = undefined;
+      throw error;
+    }
+  }
+
+  /** The placeholder for a timeline from before a major upgrade is not needed where the real history file is. */
+  async #isTakenByEarlierSystem({ cluster, path }: ArchiveFileRequest): Promise<boolean> {
+    const { files, pgData } = this.#deps;
+    if ((await firstOwnTimeline(files, pgData, basename(path))) === undefined) return false;
+    const copy = this.#absolute("pg_wal/xlogtemp.history");
+    const reports = await this.#restoreOnce(cluster, basename(path), copy, "standby");
+    await files.remove(copy);
+    return reports.some(({ answer }) => answer === "restored");
   }
 
   /** Restores one file that PostgreSQL or pg_rewind asks for. */
@@ -205,7 +240,15 @@ export class WalRequests {
   ): Promise<SourceReport[]> {
     try {
       if (!cluster) throw new Error(unreadCluster);
-      return await this.#restoreOnce(cluster, name, path, await this.#deps.purpose(), survey);
+      const purpose = await this.#deps.purpose();
+      // The old system's history files are served only as steps on the way to a timeline of this one.
+      const first = await firstOwnTimeline(this.#deps.files, this.#deps.pgData, name);
+      if (first !== undefined) {
+        const reports = await this.#restoreOnce(cluster, formatHistoryName(first), path, purpose);
+        if (!reports.some(({ answer }) => answer === "restored")) return reports;
+        await this.#deps.files.remove(path);
+      }
+      return await this.#restoreOnce(cluster, name, path, purpose, survey);
     } catch (error) {
       return [{ answer: "unknown", message: error instanceof Error ? error.message : String(error) }];
     }

@@ -44,11 +44,11 @@ export function confirmedProblem(pass: Pass, problem: HealthProblem): ClusterCon
 export function showProblemInPhase(pass: Pass): boolean {
   const condition = healthProblems.map((it) => confirmedProblem(pass, it)).find((it) => it !== undefined);
   if (!condition) return false;
-  setPhase(
-    pass,
-    condition.reason === "ConfigurationRejected" ? phases.invalid : phases.waitingForInstances,
-    condition.message,
-  );
+  const isUpgrade = condition.reason.startsWith("MajorUpgrade");
+  // Hibernation begins in a healthy cluster, which this one is on its old version.
+  if (isUpgrade && pass.cluster.metadata.annotations?.[annotations.hibernation] === "on") return false;
+  const phase = condition.reason === "ConfigurationRejected" ? phases.invalid : phases.waitingForInstances;
+  setPhase(pass, isUpgrade ? phases.upgradeDelayed : phase, condition.message);
   lookAgain(pass, 5_000);
   return true;
 }

@@ -6,7 +6,7 @@ import type { ClusterStatus } from "./conditions.ts";
 import type { ObservedCluster } from "./observed.ts";
 import { flushStatus, type Pass, recordEvent, setPhase, type Wait } from "./pass.ts";
 
-type ImageInfo = NonNullable<ClusterStatus["pgDataImageInfo"]>;
+export type ImageInfo = NonNullable<ClusterStatus["pgDataImageInfo"]>;
 type Extension = NonNullable<ImageInfo["extensions"]>[number];
 
 /** What the spec asks for, once names in catalogs are looked up. */
@@ -37,24 +37,11 @@ export function planImage(pass: Pass): Wait | null {
     pass.status = { ...pass.status, image: current.image };
   } else if (info.image !== current.image || !sameExtensions(info.extensions, current.extensions)) {
     pass.status = { ...pass.status, image: info.image, pgDataImageInfo: info };
+  } else {
+    // CloudNativePG sets it as soon as a major upgrade is asked for, which may have been taken back since.
+    pass.status = { ...pass.status, image: current.image };
   }
   return null;
-}
-
-/**
- * Last stage: a cluster that asks for a higher major version keeps running the one it has, is healed like any other, and
- * says that the conversion of its data is not available.
- */
-export function reportMajorUpgrade(pass: Pass): Wait | null {
-  const resolved = resolveImage(pass.cluster, pass.observed);
-  const current = pass.status.pgDataImageInfo;
-  if (resolved.kind === "failed" || !current || resolved.info.majorVersion <= current.majorVersion) return null;
-  const because =
-    `upgrading from major version ${current.majorVersion} to ${resolved.info.majorVersion} is not supported by this version ` +
-    `yet: the cluster goes on with ${current.image}, set that image again`;
-  if (pass.cluster.status?.phaseReason !== because) recordEvent(pass, "Warning", "UnsupportedUpgrade", because);
-  setPhase(pass, phases.imageCatalogError, because);
-  return { because, requeueAfterMs: 60_000 };
 }
 
 /** Looks the image up; says in words what is missing. */

@@ -21,11 +21,14 @@ import {
 import { planEndedPods, planPrimaryReattach, planReadyVolumes, planReattach, waitForActivePods } from "./healing.ts";
 import { showProblemInPhase } from "./health.ts";
 import { hasHibernationBegun, isAskedToHibernate, planHibernation } from "./hibernation.ts";
-import { planImage, reportMajorUpgrade } from "./image.ts";
+import { planImage } from "./image.ts";
 import { reportInstanceHealth } from "./instance-health.ts";
 import { planFinishedJobs, planStuckJobs, waitForFailedJobs, waitForRunningJobs } from "./instance-jobs.ts";
 import { recordInstanceReport } from "./instance-report.ts";
 import { keepWalStorage, reportKeptWalStorage } from "./kept-volumes.ts";
+import { planMajorUpgradeStart } from "./major-upgrade/begin.ts";
+import { planConversion } from "./major-upgrade/convert.ts";
+import { planUpgradedPrimary } from "./major-upgrade/finish.ts";
 import { planManagerUpgrade } from "./manager-upgrade.ts";
 import { planMetadataRepair } from "./metadata.ts";
 import type { ObservedCluster, PolledInstance } from "./observed.ts";
@@ -97,6 +100,7 @@ export function planCluster(cluster: Cluster, observed: ObservedCluster, now: Da
   const sorted = sortInstances(observed.instances, designated);
   const wait = runStages(pass, [
     (it) => waitForPromotion(it, primaryState(it)),
+    (it) => planConversion(it, volumesOf(it)),
     waitForTokenPromotion,
     (it) => planAvailability(it, sorted),
     planPlugins,
@@ -104,8 +108,8 @@ export function planCluster(cluster: Cluster, observed: ObservedCluster, now: Da
     planImage,
     planAuxiliaryObjects,
     planPluginHooks,
+    planMajorUpgradeStart,
     (it) => planResources(it, sorted),
-    reportMajorUpgrade,
     waitForStreaming,
   ]);
   if (wait) {
@@ -194,6 +198,7 @@ function planResources(pass: Pass, sorted: readonly PolledInstance[]): Wait | nu
       planReadyVolumes(it, volumesOf(it));
       return null;
     },
+    (it) => planUpgradedPrimary(it, volumesOf(it)),
     planFirstPrimary,
     // A clone that failed must not cost another instance its pod.
     (it) => planReattach(it, volumesOf(it)),

@@ -48,7 +48,7 @@ function majorAdvice(next: Cluster, previous: Cluster): Advice[] {
   const wanted = specMajor(next);
   if (current === undefined || wanted === undefined || wanted <= current) return [];
   const path = next.spec.imageCatalogRef ? "spec.imageCatalogRef.major" : "spec.imageName";
-  const message = `in-place major upgrades are not implemented, so the cluster stays on PostgreSQL ${current}. To reach ${wanted}, create a new Cluster with bootstrap.initdb.import`;
+  const message = `the cluster stops while pg_upgrade converts its data from PostgreSQL ${current} to ${wanted}, which cannot be undone. Take a backup before and after`;
   return [{ rule: "admission", path, message }];
 }
 

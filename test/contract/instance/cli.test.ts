@@ -31,12 +31,12 @@ test("version tells the compatible version", async () => {
   });
 });
 
-test.each([
-  [["instance", "upgrade", "prepare", "/x"], "instance upgrade is not available in this version"],
-  [["pgbouncer", "run"], "pgbouncer run is not available in this version"],
-])("%j fails with one clear line", async (args, message) => {
-  expect(await manager(args)).toEqual({ code: 1, stdout: "", stderr: `${message}\n` });
-});
+test.each([[["pgbouncer", "run"], "pgbouncer run is not available in this version"]])(
+  "%j fails with one clear line",
+  async (args, message) => {
+    expect(await manager(args)).toEqual({ code: 1, stdout: "", stderr: `${message}\n` });
+  },
+);
 
 test.each([[["instance"]], [["instance", "run", "--no-such-flag"]], [["nonsense"]], [["wal-archive"]]])(
   "%j is refused with exit code 1",

@@ -146,12 +146,14 @@ describe("a major upgrade", () => {
     targetPgDataImageInfo: { image: "pg:18", majorVersion: 18, extensions: [extension("new_x")] },
   };
 
-  test("prepares in the old image and runs in the target one, once", () => {
+  test("prepares in the old image and runs in the target one, again only after a kill", () => {
     const cluster = aCluster({ spec: { walStorage: { size: "1Gi" } }, status });
     const { metadata, spec } = buildMajorUpgradeJob(cluster, 2, context);
     const pod = spec?.template.spec;
     expect(metadata.name).toBe("db-2-major-upgrade");
-    expect(spec?.backoffLimit).toBe(0);
+    expect(spec?.podFailurePolicy?.rules).toEqual([
+      { action: "FailJob", onExitCodes: { operator: "In", values: [1] } },
+    ]);
     expect(spec?.template.metadata?.labels).toMatchObject({ role: "primary", "cnpg.io/instanceRole": "primary" });
     expect(metadata.labels).not.toHaveProperty("role");
     expect(pod?.initContainers?.map(({ name, image, command }) => [name, image, command?.join(" ")])).toEqual([

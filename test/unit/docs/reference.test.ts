@@ -45,7 +45,7 @@ it("lists every annotation of ours", () => {
 });
 
 it("lists every phase", () => {
-  expect(names("status", "Phases")).toEqual(sorted(Object.values(phases).filter((it) => it !== phases.majorUpgrade)));
+  expect(names("status", "Phases")).toEqual(sorted(Object.values(phases)));
   expect(names("status", "Backup phases")).toEqual(sorted(Object.values(backupPhases)));
 });
 

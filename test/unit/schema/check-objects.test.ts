@@ -166,13 +166,13 @@ describe("admission", () => {
     expect(clusterUpdateWarnings(cluster(archiving()), cluster())).toEqual([]);
   });
 
-  test("warns that a higher major version has no effect", () => {
+  test("warns that a higher major version stops the cluster", () => {
     const running = {
       ...cluster({ imageName: "pg:17.1" }),
       status: { pgDataImageInfo: { image: "pg:17.1", majorVersion: 17 } },
     };
     expect(clusterUpdateWarnings(cluster({ imageName: "pg:18" }), running)).toEqual([
-      expect.stringMatching(/stays on PostgreSQL 17/),
+      expect.stringMatching(/stops while pg_upgrade .* 17 to 18/),
     ]);
     expect(clusterUpdateWarnings(cluster({ imageName: "pg:17.2" }), running)).toEqual([]);
   });

@@ -249,8 +249,8 @@ describe("the image", () => {
     const result = plan({ ...cluster, spec: { ...cluster.spec, imageName: "example.org/postgresql:18.1" } }, observed);
     expect(result.status.image).toBe(image);
     expect(result.status.pgDataImageInfo?.majorVersion).toBe(17);
-    expect(result.status.phase).toBe(phases.imageCatalogError);
-    expect(stepsOf(result.actions)).toEqual(["event UnsupportedUpgrade"]);
+    expect(result.status.phase).toBe(phases.majorUpgrade);
+    expect(stepsOf(result.actions)).toEqual(["event MajorUpgradeStarted"]);
   });
 });
 
