@@ -6,6 +6,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { requireOwnArchive } from "../../../src/archive/archive-owner.ts";
 import { WalArchiver } from "../../../src/archive/wal-archiver.ts";
 import type { ObjectStore } from "../../../src/ports/object-store.ts";
+import { upgradeOriginFile } from "../../../src/postgres/upgrade-origin.ts";
 import { archivePorts } from "../../support/archive-ports.ts";
 import { otherSystemId, StockedArchive, segmentHeader, segmentName } from "../../support/stocked-archive.ts";
 import { testSystemId } from "../../support/wal-segment.ts";
@@ -14,11 +15,13 @@ import { storeFailure } from "../../support/watched-store.ts";
 const other = { systemId: otherSystemId, daysAgo: 5 };
 const refusal = /belongs to another PostgreSQL system.*7000000000000000002.*serverName/;
 
-function archiverOf(archive: StockedArchive, overrides: Partial<ObjectStore> = {}) {
+function archiverOf(archive: StockedArchive, overrides: Partial<ObjectStore> = {}, upgradedFrom?: string) {
   const folder = mkdtempSync(join(tmpdir(), "ownership-"));
   const walFolder = join(folder, "pg_wal");
   for (const name of ["pg_wal", "global"]) mkdirSync(join(folder, name));
   writeFileSync(join(folder, "global/pg_control"), BigUint64Array.of(BigInt(testSystemId)));
+  if (upgradedFrom)
+    writeFileSync(join(folder, upgradeOriginFile), JSON.stringify({ systemId: upgradedFrom, timeline: 1 }));
   const options = { ...archive.place, destination: "s3://test/p", walFolder, recordFolder: join(folder, "records") };
   const archiver = new WalArchiver(options, archivePorts({ ...archive.store, ...overrides }));
   onTestFinished(async () => {
@@ -118,4 +121,13 @@ describe("archiving a segment", () => {
     archive.store.objects.clear();
     await segment(2);
   });
+});
+
+test("far beyond the old version's WAL, only the cluster that was upgraded from it continues an archive", async () => {
+  const archive = new StockedArchive();
+  archive.wal(1, 10, 20, { ...other, major: 16 });
+  await expect(archiverOf(archive, {}, "7000000000000000009").segment(900)).rejects.toThrow(refusal);
+  await expect(archiverOf(archive, {}, otherSystemId).segment(15)).rejects.toThrow(refusal);
+  await archiverOf(archive, {}, otherSystemId).segment(900);
+  expect(archive.has(1, 900)).toBe(true);
 });

@@ -1,4 +1,7 @@
+import { App, Testing } from "cdk8s";
 import { describe, expect, it } from "vitest";
+import { setDefaults } from "../../../constructs/index.ts";
+import { upgradableCluster } from "../../../examples/major-upgrade.ts";
 import { applyMergePatch } from "../../../src/build/merge-patch.ts";
 import { parseManifests } from "../../../src/cli/manifests/parse-yaml.ts";
 import { applyManifest, previouslyApplied } from "../../../src/cli/plan/apply.ts";
@@ -71,7 +74,18 @@ describe("plan", () => {
       { instances: 1, primaryUpdateMethod: "switchover" },
       [/^restart: primary .*resources/],
     ],
-    ["a major version", image("18.1"), {}, [/^major-upgrade: PostgreSQL 17 to 18/]],
+    [
+      "a major version",
+      image("18.1"),
+      {},
+      [/^major-upgrade: PostgreSQL 17 to 18: every instance stops.*cloned again.*Take a backup/],
+    ],
+    [
+      "a blocked major upgrade",
+      image("18.1"),
+      { postgresql: { parameters: { old_snapshot_threshold: "1" } } },
+      [/^major-upgrade: .*does not begin.*old_snapshot_threshold/],
+    ],
     ["scaling down", { instances: 2 }, {}, [/^scale: 3 to 2 instances: standbys are deleted/]],
     ["a larger volume", { storage: { size: "30Gi" } }, { instances: 1 }, [/^volume: .* from 20Gi to 30Gi/]],
     ["a field without a rollout", { failoverDelay: 5 }, {}, [/^update: applied without a restart/]],
@@ -87,6 +101,17 @@ describe("plan", () => {
   ])("predicts %s", async (_name, spec, base, expected) => {
     const found = (await change(spec, base)).filter((it) => !it.startsWith("warning"));
     expect(found).toEqual(like(...expected));
+  });
+
+  it("predicts the upgrade of the example", async () => {
+    const [before, after] = ([17, 18] as const).map((major) => {
+      const app = new App();
+      setDefaults(app, { strict: true });
+      upgradableCluster(app, major);
+      return app.charts.flatMap((chart) => Testing.synth(chart));
+    });
+    const found = (await effects(before, after)).filter((it) => !it.startsWith("warning"));
+    expect(found).toEqual(like(/^major-upgrade: PostgreSQL 17 to 18/, /^archive: .*orders-pg17 to .*orders-pg18/));
   });
 
   it("follows an ObjectStore to its cluster", async () => {

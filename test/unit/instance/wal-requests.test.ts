@@ -25,6 +25,8 @@ interface Given {
   plugins?: Record<string, FakePlugin>;
   inTree?: Partial<InTreeWal>;
   purpose?: WalRestorePurpose;
+  /** Content of the file that a major upgrade leaves. */
+  origin?: string;
   annotations?: Record<string, string>;
 }
 
@@ -33,8 +35,8 @@ function world(cluster: Partial<Cluster["spec"]> | undefined, given: Given = {})
   const clock = createFakeClock();
   const conditions: unknown[] = [];
   let known: Cluster | undefined;
-  const set = (spec: Partial<Cluster["spec"]>) => {
-    const status = { currentPrimary, targetPrimary: currentPrimary, conditions: given.conditions };
+  const set = (spec: Partial<Cluster["spec"]>, more = {}) => {
+    const status = { currentPrimary, targetPrimary: currentPrimary, conditions: given.conditions, ...more };
     known = { metadata: { name: "c", annotations: given.annotations }, spec, status } as Cluster;
   };
   if (cluster) set(cluster);
@@ -61,6 +63,7 @@ function world(cluster: Partial<Cluster["spec"]> | undefined, given: Given = {})
     clock,
     files: {
       exists: async (path: string) => marks.has(path),
+      read: async () => given.origin,
       rename: async () => undefined,
       remove: async () => undefined,
     } as unknown as Files,
@@ -285,5 +288,47 @@ describe("restore", () => {
     expect(calls).toEqual([
       { name: segment, destination: expect.stringMatching(/^\/x\//), streamingAvailable: false, mode: "rewind" },
     ]);
+  });
+});
+
+describe("around a major upgrade", () => {
+  const into = (serverName: string) => ({ backup: { barmanObjectStore: { destinationPath: "s3://b", serverName } } });
+  const upgrading = { pgDataImageInfo: { majorVersion: 17 }, targetPgDataImageInfo: { majorVersion: 18 } };
+
+  function withArchive(present: string[]) {
+    const archived: string[] = [];
+    const inTree: Partial<InTreeWal> = {
+      archive: async ({ serverName }, { path }) =>
+        void archived.push(`${serverName}${path.slice(path.lastIndexOf("/"))}`),
+      async restore(_, { name }) {
+        if (!present.includes(name)) throw new WalError("notFound", name);
+      },
+    };
+    return { archived, ...world(into("old"), { inTree, origin: '{"systemId":"1","timeline":3}' }) };
+  }
+
+  test.each([
+    ["stays with the old backups", upgrading, "old/b"],
+    ["follows the spec when no upgrade runs", {}, "new/b"],
+  ])("the last WAL %s", async (_name, status, expected) => {
+    const { requests, set, archived } = withArchive([]);
+    await requests.archive("pg_wal/a");
+    set(into("new"), status);
+    await requests.archiveAnyway("pg_wal/b");
+    expect(archived).toEqual(["old/a", expected]);
+  });
+
+  test("the old system's history files are served only on the way to one of the new system", async () => {
+    const present = ["00000002.history", "00000003.history"];
+    const { requests } = withArchive(present);
+    expect((await requests.restore("00000002.history", "pg_wal/RECOVERYHISTORY")).code).toBe(1);
+    present.push("00000004.history");
+    expect((await requests.restore("00000002.history", "pg_wal/RECOVERYHISTORY")).code).toBe(0);
+  });
+
+  test("a placeholder is archived only where the old system's history file is not", async () => {
+    const { requests, archived } = withArchive(["00000002.history", "00000004.history"]);
+    for (const id of [2, 3, 4]) expect((await requests.archive(`pg_wal/0000000${id}.history`)).code).toBe(0);
+    expect(archived).toEqual(["old/00000003.history", "old/00000004.history"]);
   });
 });
