@@ -54,7 +54,11 @@ export function describePgUpgradeFailure(output: readonly string[], files: Reado
   });
   const what = output.includes("Performing Upgrade") ? "pg_upgrade" : "pg_upgrade --check";
   const words = lastWords(output).join(" ").replace(/\s+/g, " ").slice(0, 1_000);
-  return `${what} failed: ${words}${details.length > 0 ? ` (${details.join("; ")})` : ""}`;
+  // A minor release can add an option to the catalogs, as 17.12 does with pg_attver, that 18.6 does not know.
+  const hint = details.some((line) => line.includes("unrecognized parameter"))
+    ? ". Use the latest minor release of the new version"
+    : "";
+  return `${what} failed: ${words}${details.length > 0 ? ` (${details.join("; ")})` : ""}${hint}`;
 }
 
 function isError(line: string): boolean {

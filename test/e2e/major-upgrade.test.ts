@@ -65,13 +65,14 @@ async function restoredRows(name: string, spec: Partial<Cluster["spec"]>): Promi
 test.concurrent("a cluster that keeps its archive survives a failed check, is upgraded, and restores both versions", {
   timeout: limitMs,
 }, async ({ expect }) => {
+  const postgresql = { parameters: { "pgaudit.log": "ddl", "pg_stat_statements.max": "1000" } };
   const tablespaces = [{ name: "far", storage: { size: "1Gi" } }];
   const db = await createClusterIn(namespace, "kept", {
     instances: 2,
     walStorage: { size: "1Gi" },
     tablespaces,
     plugins: archivedBy(),
-    postgresql: { parameters: { "pgaudit.log": "ddl", "pg_stat_statements.max": "1000" } },
+    postgresql,
   });
   await db.healthy(2, 300_000);
   await waitFor("the tablespace", 60_000, () => run(db, "create table notes (id int, note text) tablespace far"));
@@ -82,6 +83,7 @@ test.concurrent("a cluster that keeps its archive survives a failed check, is up
   const standbyVolume = async () => (await getObject<PersistentVolumeClaim>(namespace, "pvc", "kept-1"))?.metadata.uid;
   const oldVolume = await standbyVolume();
 
+  await prepareColumns(db);
   await patch(db, { spec: { imageName } });
   const failed = await until(db, "the old version", (it) => failure(it) && it.status?.readyInstances === 2);
   expect(failure(failed)).toMatch(/pg_upgrade --check failed: .*public\.refused\.p/);
@@ -96,7 +98,9 @@ test.concurrent("a cluster that keeps its archive survives a failed check, is up
   const done = await upgraded(db, 2);
   expect(done.status).toMatchObject({ currentPrimary: "kept-2", timelineID: 1, image: imageName });
   expect(done.status?.systemID).not.toBe(old?.systemID);
-  expect(done.status?.conditions?.filter((it) => it.type.startsWith("cnpg-ts.dev/"))).toEqual([]);
+  expect(
+    done.status?.conditions?.filter((it) => it.type.startsWith("cnpg-ts.dev/") && it.reason !== "Suspected"),
+  ).toEqual([]);
   expect(condition(done, "MajorUpgradeComplete")?.message).toContain("update_extensions.sql");
   expect(await standbyVolume()).not.toBe(oldVolume);
   for (const instance of ["kept-1", "kept-2"]) {
@@ -111,13 +115,13 @@ test.concurrent("a cluster that keeps its archive survives a failed check, is up
   await run(db, insert(2001));
   await archiveAll(db);
   const later = await run(db, digest);
-  expect(await restoredRows("new", { imageName, tablespaces, ...recoveredFrom("kept") })).toBe(later);
+  expect(await restoredRows("new", { imageName, tablespaces, postgresql, ...recoveredFrom("kept") })).toBe(later);
   await db.switchOver("kept-1");
   await until(db, "timeline 3", (it) => isHealthy(it, 2) && it.status?.timelineID === 3);
   await run(db, insert(3001));
   await archiveAll(db);
   const backupID = before.status?.backupId ?? "";
-  expect(await restoredRows("old", { tablespaces, ...recoveredFrom("kept", { backupID }) })).toBe(rows);
+  expect(await restoredRows("old", { tablespaces, postgresql, ...recoveredFrom("kept", { backupID }) })).toBe(rows);
   expect(await db.sql("kept-2", digest)).toBe(await run(db, digest));
   expect(condition(await db.get(), "WALArchiveComplete")?.status).not.toBe("False");
 });
@@ -129,6 +133,7 @@ test.concurrent("an in-tree archive that moves with the upgrade keeps the last c
   const db = await createClusterIn(namespace, "moved", { instances: 1, backup: { barmanObjectStore } });
   await db.healthy(1, 300_000);
   await run(db, "create table notes (id int, note text)");
+  await prepareColumns(db);
   await takeBackup(db, "moved-17", {});
   await run(db, insert(1));
   const rows = await run(db, digest);

@@ -1,9 +1,11 @@
 // `instance upgrade execute`: converts the primary's data directory and puts the result in its place.
+
 import type { Cluster } from "../../api/generated/cluster.ts";
 import type { UpgradeReport } from "../../api/major-upgrade.ts";
 import { archiveSlotName, slotNameOf } from "../../postgres/slots.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { createNewDirectory } from "./new-directory.ts";
+import { pathWithExtensions } from "./new-programs.ts";
 import { checkOldCluster, requireArchivedPrimary } from "./old-checks.ts";
 import { openOldPrograms } from "./old-programs.ts";
 import { readProgramMajor } from "./program-major.ts";
@@ -22,7 +24,8 @@ export async function upgradeDataDirectory(
   const to = cluster.status?.targetPgDataImageInfo?.majorVersion;
   if (from === undefined || to === undefined || to <= from) throw new Error("the Cluster asks for no major upgrade");
   const old = await openOldPrograms(base, bindirFile);
-  const environment = upgradeEnvironment(base.settings.environment, cluster, old);
+  const PATH = await pathWithExtensions(base, cluster);
+  const environment = upgradeEnvironment({ ...base.settings.environment, PATH }, cluster, old);
   const context = { ...base, settings: { ...base.settings, environment } };
   const found = await readProgramMajor(context);
   if (found !== to)

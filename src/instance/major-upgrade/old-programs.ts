@@ -21,12 +21,18 @@ interface OldImage extends CollationLibraries {
 const jit = /^(bitcode|llvmjit.*)$/;
 const usedPrograms: readonly string[] = ["postgres", "pg_ctl", "pg_controldata", "pg_resetwal"];
 
-/** `instance upgrade prepare`, in the old image. PostgreSQL finds its files relative to its programs, so the layout is kept. */
-export async function copyOldPrograms(tools: Tools, target: string): Promise<void> {
-  const { files, processes } = tools;
+/** Where the image's PostgreSQL has its programs, its modules and its other files. */
+export async function readInstallation({ processes }: Tools): Promise<Record<"bin" | "lib" | "share", string>> {
   const { code, stdout, stderr } = await processes.run("pg_config", ["--bindir", "--pkglibdir", "--sharedir"]);
   const [bin, lib, share] = stdout.split("\n");
-  if (code !== 0 || !bin || !lib || !share) throw new Error(`pg_config of the old image failed: ${stderr.trim()}`);
+  if (code !== 0 || !bin || !lib || !share) throw new Error(`pg_config failed: ${stderr.trim()}`);
+  return { bin, lib, share };
+}
+
+/** `instance upgrade prepare`, in the old image. PostgreSQL finds its files relative to its programs, so the layout is kept. */
+export async function copyOldPrograms(tools: Tools, target: string): Promise<void> {
+  const { files } = tools;
+  const { bin, lib, share } = await readInstallation(tools);
   await files.remove(target, { recursive: true });
   await files.makeDirectory(`${target}/libraries`, 0o750);
   const filter = (path: string) => !jit.test(basename(path)) && existsSync(path);

@@ -1,10 +1,11 @@
 // Real pg_upgrade from the 17 image to the 18 image, which has another libc and ICU, killed at each step.
-import { dropColumnVersions } from "../../support/column-versions.ts";
+
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { writeProgram } from "../../../images/bundle.ts";
+import { dropColumnVersions } from "../../support/column-versions.ts";
 import { unpackImageRoots } from "./image-roots.ts";
 
 type Major = "17" | "18";
@@ -90,13 +91,15 @@ async function expectWayBack(volumes: string, killAt = everyStep): Promise<void>
   rmSync(copy, { recursive: true });
 }
 
+const moveToImageVolume = `to=new-extensions/moved; mkdir -p $to/lib $to/share/extension
+  mv usr/lib/postgresql/18/lib/auto_explain.so usr/lib/postgresql/18/lib/isn.so $to/lib
+  mv usr/share/postgresql/18/extension/isn* $to/share/extension`;
+
 beforeAll(async () => {
   roots = await unpackImageRoots(["17", "18"]);
   await writeProgram(join(roots.scratch, "child.cjs"), join(import.meta.dirname, "major-upgrade-child.ts"));
-  // The new version has this library only as an image volume.
-  const moved = join(roots.folder, "18/new-extensions/moved/lib");
-  mkdirSync(moved, { recursive: true });
-  renameSync(join(roots.folder, "18/usr/lib/postgresql/18/lib/auto_explain.so"), join(moved, "auto_explain.so"));
+  // The new version has an extension and a preloaded library only as an image volume.
+  execFileSync("sh", ["-ec", moveToImageVolume], { cwd: join(roots.folder, "18") });
   original = join(roots.folder, "original");
   for (const name of ["data", "wal", "tablespaces/t/data"]) mkdirSync(join(original, name), { recursive: true });
   execFileSync("chown", ["-R", "26:26", original]);
@@ -110,6 +113,7 @@ beforeAll(async () => {
   rows = await sql("17", original, [
     "create tablespace t location '/var/lib/postgresql/tablespaces/t/data'",
     "create extension pg_stat_statements",
+    "create extension isn",
     "create table plain as select a, md5(a::text) b from generate_series(1, 2000) a",
     "create table spaced tablespace t as select -a a, b from plain",
     "create index on spaced (b)",
@@ -171,8 +175,9 @@ describe("a conversion", () => {
       "default_text_search_config",
     ];
     const script = "\\i /var/lib/postgresql/data/pgdata/update_extensions.sql\n";
-    const answers = await sql("18", volumes, [digest, ...settings.map((name) => `show ${name}`), script]);
-    expect(answers.split("\n")).toEqual([rows, "1MB", "off", "LATIN1", "7MB", "pg_catalog.german"]);
+    const queries = [digest, "select '9780393040029'::isbn13", ...settings.map((name) => `show ${name}`), script];
+    const answers = (await sql("18", volumes, queries)).split("\n");
+    expect(answers).toEqual([rows, "978-0-393-04002-9", "1MB", "off", "LATIN1", "7MB", "pg_catalog.german"]);
     const origin = JSON.parse(readFileSync(join(volumes, "data/pgdata/cnpg-ts.upgraded.json"), "utf8"));
     expect(origin).toEqual({ systemId: expect.stringMatching(/^\d{19}$/), timeline: 3 });
   });

@@ -33,3 +33,8 @@ test("a failed restore is described by its error, without the statement", () => 
     `pg_upgrade failed: Restoring schemas Consult "${log}" (pg_restore: error: ERROR:  no such function)`,
   );
 });
+
+test("an option from a later minor release has its remedy", () => {
+  const logs = new Map([["dump.log", 'pg_restore: error: ERROR:  unrecognized parameter "pg_attver"']]);
+  expect(describePgUpgradeFailure(["Performing Upgrade"], logs)).toMatch(/Use the latest minor release/);
+});

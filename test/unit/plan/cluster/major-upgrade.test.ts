@@ -1,9 +1,9 @@
-import { actionName } from "../../../../src/plan/cluster/actions.ts";
 import { describe, expect, it } from "vitest";
 import { annotations } from "../../../../src/api/labels.ts";
 import { formatUpgradeReport } from "../../../../src/api/major-upgrade.ts";
 import { phases } from "../../../../src/api/phases.ts";
 import { applyMergePatch } from "../../../../src/build/merge-patch.ts";
+import { actionName } from "../../../../src/plan/cluster/actions.ts";
 import { findCondition } from "../../../../src/plan/cluster/conditions.ts";
 import {
   aHealthyCluster,
