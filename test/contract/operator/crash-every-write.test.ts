@@ -128,4 +128,20 @@ describe("an operator that is killed after each single write", () => {
     await crashUntil("k", isHealthy(3, /^k-1$/));
     expect(await roles()).toEqual({ "k-1": "primary", "k-2": "replica", "k-3": "replica" });
   }, 240_000);
+
+  it("still upgrades the major version once, and keeps only the primary's volume", async () => {
+    const operator = startOperator(world, scene.namespace, undefined, {}, undefined, { identity });
+    const name = await scene.createHealthy("m", { instances: 2 }).finally(() => operator.stop());
+    const volumes = () =>
+      Promise.all([1, 2].map(async (it) => (await scene.find(resources.persistentVolumeClaims, `${name}-${it}`))?.metadata.uid));
+    const [primary, standby] = await volumes();
+    const image = "example.org/postgresql:18.1";
+    await scene.patchSpec(name, { imageName: image });
+    const crashes = await crashUntil(name, (it) => it.status?.image === image && isHealthy(2, /-1$/)(it));
+    // The conversion and one clone.
+    expect(crashes.filter((it) => it === "createJob")).toHaveLength(2);
+    const after = await volumes();
+    expect([after[0] === primary, after[1] === standby]).toEqual([true, false]);
+    expect((await scene.find(resources.pods, `${name}-2`))?.spec?.containers[0]?.image).toBe(image);
+  }, 480_000);
 });

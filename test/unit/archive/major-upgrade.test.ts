@@ -1,4 +1,7 @@
 // One archive with the WAL of version 17 and, beyond it and from timeline 1 on, that of version 18.
+import { ArchiveMonitor } from "../../../src/archive/archive-monitor.ts";
+import { createFakeClock } from "../../support/fake-clock.ts";
+import { testSystemId } from "../../support/wal-segment.ts";
 import { expect, test } from "vitest";
 import { chooseBaseBackup } from "../../../src/archive/base/find-base-backup.ts";
 import { surveyWal } from "../../../src/archive/survey-wal.ts";
@@ -38,4 +41,20 @@ test.each([
   archive.wal(1, 1, 10, old);
   archive.wal(1, 20, 30, writer);
   expect((await survey(archive, segmentName(1, 3), segmentName(1, 11))).later).toBe(later);
+});
+
+test("the distance between the versions' WAL is not reported as a gap", async () => {
+  const archive = new StockedArchive();
+  archive.wal(1, 1, 10, { ...old, daysAgo: 2 });
+  archive.wal(1, 20, 30, { ...next, daysAgo: 2 });
+  archive.backup(5, 1, 3, old);
+  const user = { systemId: testSystemId, timeline: 1, snapshots: [] };
+  const gaps = async () => {
+    const monitor = new ArchiveMonitor(createFakeClock());
+    expect(await monitor.survey(archive, user)).toBeNull();
+    return (await monitor.findGaps(archive, await monitor.catalog.read(archive), user, async () => []))?.gaps;
+  };
+  expect(await gaps()).toBeUndefined();
+  archive.backup(1, 1, 25, next);
+  expect(await gaps()).toEqual([]);
 });

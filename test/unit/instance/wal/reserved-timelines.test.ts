@@ -22,3 +22,13 @@ test.each([
   await releaseTimelines(folder);
   expect(await folder.files.list(pgWal)).toEqual([...left.map((id) => `0000000${id}.history`), "archive_status"]);
 });
+
+test("the first promotion after a major upgrade goes beyond the old version's timelines", async () => {
+  const pgData = mkdtempSync(join(tmpdir(), "timelines-"));
+  onTestFinished(() => rmSync(pgData, { recursive: true }));
+  const folder = { files: createFiles(), paths: { pgData, pgWal: pgData } } as WalFolder;
+  mkdirSync(join(pgData, "archive_status"));
+  writeFileSync(join(pgData, "cnpg-ts.upgraded.json"), '{"systemId":"1","timeline":3}');
+  await reserveTimelines(folder, anArchivedCluster({}, { timelineID: 1 }));
+  expect(await listByStatus(folder, "ready")).toEqual(["00000002.history", "00000003.history"]);
+});
