@@ -60,6 +60,7 @@ const long: Readonly<Record<string, readonly string[]>> = {
     "start-without-api",
     "upgrade",
     "wal-plugin",
+    "upgrade-statistics",
     "who-may-follow",
   ],
   "contract/operator": [

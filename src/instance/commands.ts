@@ -46,6 +46,7 @@ export async function runCommand(flags: InstanceFlags & LogFlags): Promise<void>
 async function runJob(
   flags: InstanceFlags & LogFlags,
   work: (context: InstanceContext, cluster: Awaited<ReturnType<typeof waitForCluster>>) => Promise<void>,
+  messageLimit?: number,
 ): Promise<void> {
   const settings = compileInstanceSettings(flags, process.env);
   const output = createLogOutput(flags, settings.podName);
@@ -70,7 +71,7 @@ async function runJob(
     await work(context, cluster);
   } catch (error) {
     output.logger.error("The job failed", { error });
-    await writeTerminationMessage(error);
+    await writeTerminationMessage(error, undefined, messageLimit);
     throw error;
   } finally {
     stop.abort();
@@ -132,10 +133,16 @@ export async function prepareUpgradeCommand(target: string): Promise<void> {
 
 /** `instance upgrade execute` */
 export function upgradeCommand(flags: InstanceFlags & LogFlags, bindirFile: string): Promise<void> {
-  return runJob(flags, async (context, cluster) => {
-    const { upgradeDataDirectory } = await import("./major-upgrade/job.ts");
-    const report = await upgradeDataDirectory(context, cluster, bindirFile);
-    context.logger.info("The data directory is upgraded", { notes: report.notes });
-    await writeTerminationMessage({ message: formatUpgradeReport(report) });
-  });
+  // The Job is deleted with its log, so the message has to hold cause and remedy.
+  const messageLimit = 2_000;
+  return runJob(
+    flags,
+    async (context, cluster) => {
+      const { upgradeDataDirectory } = await import("./major-upgrade/job.ts");
+      const report = await upgradeDataDirectory(context, cluster, bindirFile);
+      context.logger.info("The data directory is upgraded", { notes: report.notes });
+      await writeTerminationMessage({ message: formatUpgradeReport(report) }, undefined, messageLimit);
+    },
+    messageLimit,
+  );
 }

@@ -1,7 +1,9 @@
 // pg_upgrade carries no planner statistics over before version 18, and no extended ones from then on.
+
 import { dirname } from "node:path";
 import { roles } from "../../api/constants.ts";
 import type { InstanceContext } from "../instance-context.ts";
+import { withSession } from "../local-sql.ts";
 
 function markerPath({ paths }: InstanceContext): string {
   return `${dirname(paths.pgData)}/.cnpg-ts.analyze`;
@@ -37,6 +39,8 @@ export class UpgradeStatistics {
     const { files, processes, paths, settings, data, localSessions, logger } = this.#context;
     const marker = markerPath(this.#context);
     if (!(await files.exists(marker))) return;
+    // The old version's archive takes no base backup of this system before it holds a segment of it.
+    await withSession(this.#context, "postgres", (session) => session.query("SELECT pg_catalog.pg_switch_wal()"));
     const args = [
       ...["--host", paths.socketDir, "--port", String(settings.postgresPort), "--username", roles.superuser],
       ...["--all", "--analyze-in-stages", ...((await data.major()) >= 18 ? ["--missing-stats-only"] : [])],

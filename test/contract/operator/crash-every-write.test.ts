@@ -133,7 +133,9 @@ describe("an operator that is killed after each single write", () => {
     const operator = startOperator(world, scene.namespace, undefined, {}, undefined, { identity });
     const name = await scene.createHealthy("m", { instances: 2 }).finally(() => operator.stop());
     const volumes = () =>
-      Promise.all([1, 2].map(async (it) => (await scene.find(resources.persistentVolumeClaims, `${name}-${it}`))?.metadata.uid));
+      Promise.all(
+        [1, 2].map(async (it) => (await scene.find(resources.persistentVolumeClaims, `${name}-${it}`))?.metadata.uid),
+      );
     const [primary, standby] = await volumes();
     const image = "example.org/postgresql:18.1";
     await scene.patchSpec(name, { imageName: image });

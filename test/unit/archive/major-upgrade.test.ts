@@ -1,11 +1,12 @@
 // One archive with the WAL of version 17 and, beyond it and from timeline 1 on, that of version 18.
-import { ArchiveMonitor } from "../../../src/archive/archive-monitor.ts";
-import { createFakeClock } from "../../support/fake-clock.ts";
-import { testSystemId } from "../../support/wal-segment.ts";
+
 import { expect, test } from "vitest";
+import { ArchiveMonitor } from "../../../src/archive/archive-monitor.ts";
 import { chooseBaseBackup } from "../../../src/archive/base/find-base-backup.ts";
 import { surveyWal } from "../../../src/archive/survey-wal.ts";
+import { createFakeClock } from "../../support/fake-clock.ts";
 import { dayMs, otherSystemId, StockedArchive, segmentName, todayMs } from "../../support/stocked-archive.ts";
+import { testSystemId } from "../../support/wal-segment.ts";
 
 const old = { systemId: otherSystemId, major: 17 };
 const next = { major: 18 };

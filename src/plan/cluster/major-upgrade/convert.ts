@@ -1,11 +1,13 @@
 // The outage of a major upgrade: stop the instances, run the Job, then commit to the new version or return to the old one.
 // `status.targetPgDataImageInfo` above `status.pgDataImageInfo` marks this time, as with CloudNativePG.
+
 import { clusterName, clusterNamespace } from "../../../api/cluster-facts.ts";
 import type { Job } from "../../../api/generated/kubernetes.ts";
 import { annotations } from "../../../api/labels.ts";
 import { phases } from "../../../api/phases.ts";
 import { buildMajorUpgradeJob } from "../../../build/major-upgrade-job.ts";
 import { imageMajor } from "../../../postgres/image-version.ts";
+import { specMajor } from "../../../schema/admission/default-parameters.ts";
 import { archivesWal } from "../../instance/inherited-wal.ts";
 import { withCondition } from "../conditions.ts";
 import { planTargetRepair } from "../failover.ts";
@@ -30,7 +32,7 @@ export function planConversion(pass: Pass, volumes: ClassifiedVolumes): Wait | n
   if (!target || target.majorVersion <= current.majorVersion) return null;
   pass.status = { ...pass.status, image: current.image, targetPgDataImageInfo: target };
   setPhase(pass, phases.majorUpgrade, `Upgrading cluster to major version ${target.majorVersion}`);
-  const wantedMajor = wanted?.majorVersion ?? pass.cluster.spec.imageCatalogRef?.major ?? target.majorVersion;
+  const wantedMajor = wanted?.majorVersion ?? specMajor(pass.cluster) ?? target.majorVersion;
   const isReverted = wantedMajor <= current.majorVersion;
   const next = isReverted ? target : (wanted ?? target);
   if (job?.metadata.deletionTimestamp) return waitFor(`Job ${job.metadata.name} is being deleted`);
