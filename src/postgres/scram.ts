@@ -18,6 +18,15 @@ export function encodeScramPassword(password: string, salt: Uint8Array, iteratio
   return `SCRAM-SHA-256$${iterations}:${Buffer.from(salt).toString("base64")}$${storedKey}:${serverKey}`;
 }
 
+/**
+ * Whether a stored form is that of the password. It must then stay: PgBouncer logs in to PostgreSQL with keys that it took
+ * from its clients' logins, and a new salt makes those useless. Other rounds than ours are not tried, as a role may set any.
+ */
+export function isStoredFormOf(password: string, stored: string): boolean {
+  const parsed = parseScramPassword(stored);
+  return parsed?.iterations === scramIterations && encodeScramPassword(password, parsed.salt) === stored;
+}
+
 /** Whether the text is a stored form already (SCRAM or MD5), which PostgreSQL takes as it is. */
 export function isEncodedPassword(password: string): boolean {
   return (

@@ -9,7 +9,7 @@ import type { SecretRead } from "../kube/secret-reader.ts";
 import { silentSettings } from "../reconcile/passwords.ts";
 import { type ApplyDeps, type ApplyResult, type Declared, type DeclaredKind, inDatabase } from "./declared-kind.ts";
 import { findDriftOfRole } from "./drift.ts";
-import { rolePassword } from "./role-password.ts";
+import { readStoredPassword, rolePassword } from "./role-password.ts";
 import { readRoles } from "./role-rows.ts";
 import { step } from "./step.ts";
 import { inTransaction } from "./transaction.ts";
@@ -35,8 +35,9 @@ export const databaseRoles: DeclaredKind = {
     const { spec } = object as DatabaseRole;
     const read = await readSecret(spec, deps);
     if (read && read.kind !== "found") return unread(spec, read);
+    const current = read && (await inDatabase(deps, "postgres", (session) => readStoredPassword(session, spec.name)));
     const secret = await step("while getting the role password", async () =>
-      rolePassword(spec, read, deps.context.random),
+      rolePassword(spec, read, deps.context.random, current),
     );
     await inDatabase(deps, "postgres", async (session) => {
       const known = (await readRoles(session)).find(({ name }) => name === spec.name);

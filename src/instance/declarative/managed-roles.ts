@@ -14,7 +14,7 @@ import type { SecretRead, SecretReader } from "../kube/secret-reader.ts";
 import { withSession } from "../local-sql.ts";
 import type { ClusterStatusWriter } from "../reconcile/cluster-status.ts";
 import { silentSettings } from "../reconcile/passwords.ts";
-import { rolePassword } from "./role-password.ts";
+import { readStoredPassword, rolePassword } from "./role-password.ts";
 import { readRoles } from "./role-rows.ts";
 import { serverMessage } from "./server-message.ts";
 import { inTransaction } from "./transaction.ts";
@@ -114,7 +114,7 @@ export class ManagedRolesStep {
       case "CREATE":
       case "UPDATE": {
         const read = role.passwordSecret && secrets.get(role.passwordSecret.name);
-        const secret = rolePassword(role, read, this.#context.random);
+        const secret = rolePassword(role, read, this.#context.random, await readStoredPassword(session, role.name));
         const options = wantedOptions(role, actual, secret?.password);
         const statements =
           kind === "CREATE"

@@ -13,7 +13,7 @@ import {
 } from "../../plan/instance/passwords.ts";
 import { isKubeError } from "../../ports/kube-api.ts";
 import { quoteIdentifier, quoteLiteral } from "../../postgres/identifiers.ts";
-import { encodeScramPassword, isEncodedPassword, scramSaltBytes } from "../../postgres/scram.ts";
+import { encodeScramPassword, isEncodedPassword, isStoredFormOf, scramSaltBytes } from "../../postgres/scram.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { type SecretReader, secretText } from "../kube/secret-reader.ts";
 import { withSession } from "../local-sql.ts";
@@ -104,7 +104,7 @@ export class PasswordStep {
     const context = this.#context;
     const role = quoteIdentifier(wish.user);
     return withSession(context, "postgres", async (session) => {
-      const [known] = await session.query("SELECT rolpassword IS NULL AS empty FROM pg_authid WHERE rolname = $1", [
+      const [known] = await session.query("SELECT rolpassword AS stored FROM pg_authid WHERE rolname = $1", [
         wish.user,
       ]);
       if (!known) {
@@ -112,9 +112,12 @@ export class PasswordStep {
         return false;
       }
       if (wish.kind === "none") {
-        if (known["empty"] !== true) await session.query(`ALTER ROLE ${role} WITH PASSWORD NULL`);
+        if (known["stored"] !== null) await session.query(`ALTER ROLE ${role} WITH PASSWORD NULL`);
         return true;
       }
+      // With passthrough, a changed Secret is always for PostgreSQL to check and to hash.
+      const mayStay = !wish.passthrough || !this.#applied.has(wish.user);
+      if (mayStay && isStoredFormOf(wish.password, String(known["stored"]))) return true;
       const asIs = wish.passthrough || isEncodedPassword(wish.password);
       const password = asIs ? wish.password : encodeScramPassword(wish.password, context.random.bytes(scramSaltBytes));
       await session.query("BEGIN");
