@@ -11,6 +11,7 @@ import { type ImageContent, operatorContent, pluginContent, trustedCertificates 
 import { chooseEngine } from "./engine.ts";
 import { withFileLock } from "./lock.ts";
 import { writeDockerArchive } from "./oci.ts";
+import { pgbouncerImage, pgbouncerRecipe } from "./pgbouncer.ts";
 import { buildPluginRuntime } from "./plugin-root.ts";
 import { buildRuntime, readManifest } from "./runtime.ts";
 
@@ -56,6 +57,7 @@ export async function ensureImageArchives(options: ImageArchivesOptions = {}): P
     ...(wanted.includes(operatorImage) ? [operatorRecipe()] : []),
     ...(wanted.includes(pluginImage) ? [pluginRecipe()] : []),
     ...majors.filter((major) => wanted.includes(postgresImage(major))).map((major) => postgresRecipe(major, log)),
+    ...(wanted.includes(pgbouncerImage) ? [pgbouncerRecipe(log)] : []),
   ];
   const results = await Promise.allSettled(recipes.map(async (recipe) => ensureArchive(await recipe, log)));
   // All have ended before the first failure is told, so that none goes on in the background.
@@ -66,7 +68,7 @@ export async function ensureImageArchives(options: ImageArchivesOptions = {}): P
 }
 
 const majors = Object.keys(suites) as PostgresMajor[];
-const known = [operatorImage, pluginImage, ...majors.map(postgresImage)];
+const known = [operatorImage, pluginImage, ...majors.map(postgresImage), pgbouncerImage];
 
 /** The local names of the images that were asked for, or of all; refuses a name that is none of them. */
 export function chooseImages(only: readonly string[] = known): string[] {
@@ -78,6 +80,11 @@ export function chooseImages(only: readonly string[] = known): string[] {
 /** Whether the archive of a PostgreSQL image is in the cache. */
 export async function isPostgresImageBuilt(major: PostgresMajor): Promise<boolean> {
   return existsSync(placeOf(await postgresRecipe(major, () => {})).path);
+}
+
+/** Whether the archive of the PgBouncer image is in the cache. */
+export async function isPgbouncerImageBuilt(): Promise<boolean> {
+  return existsSync(placeOf(await pgbouncerRecipe(() => {})).path);
 }
 
 function placeOf({ name, key }: Recipe): { folder: string; stem: string; path: string } {

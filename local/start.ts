@@ -1,10 +1,11 @@
 import { dirname } from "node:path";
+import { pgbouncerImage } from "../images/pgbouncer.ts";
 import { clusterFolders, stateFolder } from "./cluster/folders.ts";
 import { readInfo } from "./cluster/info.ts";
 import { createKubectl } from "./cluster/kubectl.ts";
 import { asStarter } from "./cluster/starter.ts";
 import { startCluster } from "./cluster/up.ts";
-import { provideOnFirstUse, unbuiltExtras } from "./first-use/extras.ts";
+import { extraImages, provideOnFirstUse, unbuiltExtras } from "./first-use/extras.ts";
 import { checkMachine, installPackages } from "./install/check.ts";
 import { parseStartOptions, type StartOptions, startHelp } from "./options.ts";
 import { findKubectl } from "./quickstart/find-kubectl.ts";
@@ -31,7 +32,7 @@ async function useLocalCluster(options: StartOptions): Promise<void> {
     await installPackages(packages, report);
     // The images need the network while the programs need the processor.
     const deferred = options.all ? [] : await unbuiltExtras();
-    const images = buildImages(!deferred.includes("postgresql-18"), report);
+    const images = buildImages(extraImages(deferred), report);
     const tools = ensureTools(deferred.includes("csi") ? coreTools : [...coreTools, ...csiTools], report);
     const [archives] = await Promise.all([images, tools]);
     await startCluster(folders, report, options.nodes === undefined ? {} : { nodes: options.nodes });
@@ -45,7 +46,8 @@ async function useLocalCluster(options: StartOptions): Promise<void> {
       "npm stop                                               # end it; npm start brings it back with its data",
     ];
     const words = { access, kubectl: "kubectl", end };
-    await runMainJob(kubectl, loaded, { quickstart: options.quickstart, ...words, ...archive }, report);
+    const settings = { PGBOUNCER_IMAGE_NAME: pgbouncerImage };
+    await runMainJob(kubectl, loaded, { quickstart: options.quickstart, settings, ...words, ...archive }, report);
   });
 }
 

@@ -111,7 +111,7 @@ export class Cluster extends CustomResource {
     return this.#add({ kind: "DatabaseRole", type: DatabaseRole, spec: roleSpec }, name, options);
   }
 
-  /** Adds a PgBouncer pooler. The cnpg-ts operator does not run poolers yet, and synth warns so. */
+  /** Adds a PgBouncer pooler, whose Service is `CLUSTER-NAME`. Connect to it with `connectionFor({ via: pooler })`. */
   addPooler(name: string, options: PoolerOptions = {}): Pooler {
     this.#policy?.allowPoolerMetrics();
     return this.#add({ kind: "Pooler", type: Pooler, spec: poolerSpec }, name, options);

@@ -3,6 +3,7 @@ import { activeBootstrap, applicationDatabase, isReplicaCluster, secretNames } f
 import { ports } from "../../src/api/constants.ts";
 import { childNames } from "../../src/api/names.ts";
 import { wantsApplicationSecret } from "../../src/build/credentials.ts";
+import { poolerServicePort } from "../../src/build/pooler/service.ts";
 import type { CustomResource } from "../base/custom-resource.ts";
 import { checkOptions, forObject, PropError } from "../base/prop-error.ts";
 import { namespaceOf } from "../base/values.ts";
@@ -68,7 +69,9 @@ export class Connection {
 
   /** Port of the Service. */
   get port(): EnvReference {
-    return { value: String(ports.postgres) };
+    const { via } = this.#options;
+    const pooled = typeof via === "object" ? poolerServicePort(ApiObject.of(via).toJson().spec) : undefined;
+    return { value: String(pooled?.port ?? ports.postgres) };
   }
 
   /** Name of the database. */

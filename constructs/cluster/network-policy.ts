@@ -38,7 +38,6 @@ interface PlusPeer {
 }
 
 const namespaceLabel = "kubernetes.io/metadata.name";
-const poolerMetricsPort = 9127;
 
 /** The NetworkPolicy of one cluster. It selects instances, Jobs and poolers, which all carry the cluster's label. */
 export class ClusterNetworkPolicy {
@@ -78,7 +77,7 @@ export class ClusterNetworkPolicy {
   }
 
   allowPoolerMetrics(): void {
-    this.#metricsPorts.add(poolerMetricsPort);
+    this.#metricsPorts.add(ports.poolerMetrics);
   }
 }
 

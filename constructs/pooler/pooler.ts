@@ -11,7 +11,7 @@ export interface PoolerProps extends ResourceProps {
   readonly spec: PoolerSpec;
 }
 
-/** A PgBouncer connection pooler in front of a cluster. The cnpg-ts operator does not run poolers yet, and synth warns so. */
+/** A PgBouncer connection pooler in front of a cluster. */
 export class Pooler extends CustomResource {
   constructor(scope: Construct, id: string, props: PoolerProps) {
     super(scope, id, props, { apiVersion: cnpgApiVersion, kind: "Pooler", spec: props.spec });

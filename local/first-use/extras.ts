@@ -2,7 +2,13 @@
 import { spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { join } from "node:path";
-import { ensureImageArchives, isPostgresImageBuilt, postgresImage } from "../../images/archives.ts";
+import {
+  ensureImageArchives,
+  isPgbouncerImageBuilt,
+  isPostgresImageBuilt,
+  postgresImage,
+} from "../../images/archives.ts";
+import { pgbouncerImage } from "../../images/pgbouncer.ts";
 import type { ClusterFolders } from "../cluster/folders.ts";
 import { readRecord, writeRecord } from "../cluster/inside/record.ts";
 import { loadImageArchive } from "../cluster/load-image.ts";
@@ -16,11 +22,12 @@ import type { Report } from "../terminal/progress.ts";
 import { areBuilt, ensureTools } from "../tools/build.ts";
 import { csiTools } from "../tools/catalogue.ts";
 
-export type Extra = "csi" | "postgresql-18";
+export type Extra = "csi" | "postgresql-18" | "pgbouncer";
 
 const titles: Readonly<Record<Extra, string>> = {
   csi: `StorageClass ${expandableStorageClass}`,
   "postgresql-18": postgresImage("18"),
+  pgbouncer: pgbouncerImage,
 };
 
 /** The extras that are not in the cache. Those that are come up with the cluster. */
@@ -28,7 +35,15 @@ export async function unbuiltExtras(): Promise<Extra[]> {
   const missing: Extra[] = [];
   if (!areBuilt(csiTools)) missing.push("csi");
   if (!(await isPostgresImageBuilt("18"))) missing.push("postgresql-18");
+  if (!(await isPgbouncerImageBuilt())) missing.push("pgbouncer");
   return missing;
+}
+
+/** The images among the extras that come up with the cluster. */
+export function extraImages(deferred: readonly Extra[]): string[] {
+  return (Object.keys(titles) as Extra[])
+    .filter((it) => it !== "csi" && !deferred.includes(it))
+    .map((it) => titles[it]);
 }
 
 /** The extras that these objects wait for. */
@@ -40,13 +55,14 @@ export function wantedExtras(
   const wanted: Extra[] = [];
   if (claims.some(({ spec }) => spec?.storageClassName === expandableStorageClass)) wanted.push("csi");
   if (containers.some(({ image }) => image === postgresImage("18"))) wanted.push("postgresql-18");
+  if (containers.some(({ image }) => image === pgbouncerImage)) wanted.push("pgbouncer");
   return wanted;
 }
 
 /** Builds an extra and brings it into the running cluster. */
 export async function provideExtra(extra: Extra, folders: ClusterFolders, report: Report): Promise<void> {
   if (extra === "csi") await ensureTools(csiTools, report);
-  const archives = extra === "csi" ? [] : await ensureImageArchives({ only: [postgresImage("18")], log: report });
+  const archives = extra === "csi" ? [] : await ensureImageArchives({ only: [titles[extra]], log: report });
   const onWait = (): void => report("→ Waiting for `npm start` to finish");
   await withFileLock(folders.lock, onWait, async () => {
     const { machine } = readState(folders.stateFile);

@@ -10,8 +10,8 @@ import { type Report, step } from "../terminal/progress.ts";
 import type { DeployedImage } from "./manifests.ts";
 
 /** Builds the archives of the images that are not up to date. */
-export function buildImages(with18: boolean, report: Report): Promise<ImageArchive[]> {
-  const only = [operatorImage, pluginImage, postgresImage("17"), ...(with18 ? [postgresImage("18")] : [])];
+export function buildImages(extras: readonly string[], report: Report): Promise<ImageArchive[]> {
+  const only = [operatorImage, pluginImage, postgresImage("17"), ...extras];
   return step(report, "Building the images", "about 2 minutes the first time", () =>
     ensureImageArchives({ only, log: (line) => report(`  ${line}`) }),
   );

@@ -6,7 +6,7 @@ import type { Kubectl } from "../cluster/kubectl.ts";
 import type { Report } from "../terminal/progress.ts";
 import { type ArchiveStore, deployPlugin, renderRecoveryWindow, takeFirstBackup, withArchive } from "./archive.ts";
 import { apply, deployOperator } from "./deploy.ts";
-import { type DeployedImage, parseManifests, useImages } from "./manifests.ts";
+import { type DeployedImage, parseManifests, useImages, withSettings } from "./manifests.ts";
 import { quickstart } from "./names.ts";
 import { type ClosingWords, renderNextSteps } from "./next-steps.ts";
 import { readReplication, renderStatus } from "./status-table.ts";
@@ -16,10 +16,10 @@ import { waitHealthy } from "./wait-healthy.ts";
 export async function runMainJob(
   kubectl: Kubectl,
   images: readonly DeployedImage[],
-  options: ClosingWords & { quickstart: boolean; archive?: ArchiveStore },
+  options: ClosingWords & { quickstart: boolean; archive?: ArchiveStore; settings?: Record<string, string> },
   report: Report,
 ): Promise<void> {
-  await deployOperator(kubectl, read("operator", images), report);
+  await deployOperator(kubectl, withSettings(read("operator", images), options.settings ?? {}), report);
   await deployPlugin(kubectl, read("barman-cloud-plugin", images), report);
   if (!options.quickstart) {
     const how = [...options.access, `${options.kubectl} get clusters --all-namespaces`];

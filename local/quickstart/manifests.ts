@@ -35,6 +35,18 @@ export function useImages(manifests: readonly Manifest[], images: readonly Deplo
   });
 }
 
+/** Adds environment variables to the containers of the Deployments. */
+export function withSettings(manifests: readonly Manifest[], settings: Readonly<Record<string, string>>): Manifest[] {
+  const added = Object.entries(settings).map(([name, value]) => ({ name, value }));
+  return structuredClone(manifests).map((manifest) => {
+    if (manifest.kind !== "Deployment") return manifest;
+    for (const container of (manifest["spec"] as DeploymentSpec).template.spec.containers) {
+      container.env = [...(container.env ?? []), ...added];
+    }
+    return manifest;
+  });
+}
+
 function replaceText(value: unknown, replacements: ReadonlyMap<string, string>): unknown {
   if (typeof value === "string") {
     // Manifests that were synthesized for a registry get the local images too.
@@ -47,7 +59,10 @@ function replaceText(value: unknown, replacements: ReadonlyMap<string, string>):
 }
 
 interface DeploymentSpec {
-  template: { metadata?: { annotations?: Record<string, string> }; spec: { containers: { image?: string }[] } };
+  template: {
+    metadata?: { annotations?: Record<string, string> };
+    spec: { containers: { image?: string; env?: object[] }[] };
+  };
 }
 
 function markPods(deployment: Manifest, images: readonly DeployedImage[]): Manifest {

@@ -3,6 +3,7 @@ export const ports = {
   postgres: 5432,
   status: 8000,
   metrics: 9187,
+  poolerMetrics: 9127,
   localWeb: 8010,
   pprof: 6060,
   /** The profiler of a plugin's sidecar, which shares the pod's network with the instance manager's. */

@@ -37,6 +37,7 @@ export const annotations = {
   reconciliationLoop: "cnpg.io/reconciliationLoop",
   reconcilePodSpec: "cnpg.io/reconcilePodSpec",
   podPatch: "cnpg.io/podPatch",
+  poolerSpecHash: "cnpg.io/poolerSpecHash",
   skipEmptyWalArchiveCheck: "cnpg.io/skipEmptyWalArchiveCheck",
   skipWalArchiving: "cnpg.io/skipWalArchiving",
   backupLabelFile: "cnpg.io/backupLabelFile",
@@ -70,6 +71,12 @@ export const annotations = {
   failedRewind: "cnpg-ts.dev/failedRewind",
   /** Ours: on a Database, DatabaseRole, Publication or Subscription, `enabled` reverts manual changes in PostgreSQL. */
   correctDrift: "cnpg-ts.dev/correctDrift",
+  /** Ours: on a Pooler, the longest pause for a planned stop of the primary; 0 = it never pauses by itself. */
+  pauseSeconds: "cnpg-ts.dev/pauseSeconds",
+  /** Ours: on a Cluster, how long a planned stop of the primary waits for the transactions of poolers. */
+  poolerDrainSeconds: "cnpg-ts.dev/poolerDrainSeconds",
+  /** Ours: on a pooler pod, the parameters that PgBouncer cannot reload, so that a change replaces the pod. */
+  startParameters: "cnpg-ts.dev/startParameters",
   /** Ours: on a Job, the generation of the Cluster that it was built from. */
   clusterGeneration: "cnpg-ts.dev/clusterGeneration",
   /** Ours: on a standby's data volume, an LSN that its primary has passed and that it could not stream. */

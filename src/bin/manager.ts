@@ -3,9 +3,6 @@ import { Command, CommanderError, Option } from "commander";
 /** Flags that `instance` commands share. */
 type Flags = Record<string, string | boolean | undefined>;
 
-/** Commands of the original that this version does not carry out. */
-const missingCommands: readonly (readonly [group: string, name: string])[] = [["pgbouncer", "run"]];
-
 function addLogFlags(command: Command): Command {
   return command
     .option("--log-level <level>", "error, warning, info, debug or trace", "info")
@@ -130,6 +127,18 @@ function addInstance(program: Command): void {
   });
 }
 
+function addPgbouncer(program: Command): void {
+  const pgbouncer = program.command("pgbouncer").description("manage one PgBouncer");
+  addLogFlags(pgbouncer.command("run").description("run PgBouncer for a Pooler"))
+    .option("--pooler-name <name>", "name of the Pooler [POOLER_NAME]")
+    .option("--namespace <name>", "namespace of the Pooler [NAMESPACE]")
+    .option("--metrics-port-tls", "serve the metrics port over TLS [METRICS_PORT_TLS]")
+    .action(async (flags: Flags) => {
+      const { poolerCommand } = await import("../instance/pooler/command.ts");
+      process.exitCode = await poolerCommand(flags);
+    });
+}
+
 function addWal(program: Command): void {
   const walFlags = (command: Command) => addLogFlags(command).option("--pod-name <name>").option("--pg-data <folder>");
   walFlags(program.command("wal-archive").argument("<name>")).action(async (name: string) => {
@@ -170,20 +179,6 @@ function addSmallCommands(program: Command): void {
   });
 }
 
-function addMissing(program: Command): void {
-  for (const [group, name] of missingCommands) {
-    const parent =
-      group === "" ? program : (program.commands.find((command) => command.name() === group) ?? program.command(group));
-    parent
-      .command(name)
-      .allowUnknownOption()
-      .allowExcessArguments()
-      .action(() => {
-        throw new Error(`${[group, name].filter(Boolean).join(" ")} is not available in this version`);
-      });
-  }
-}
-
 /** Flags of the log may stand before a command or after it; wherever they stand, it is the program that takes them. */
 function handOnLogFlags(program: Command): void {
   program.hook("preAction", (_program, command) => {
@@ -198,9 +193,9 @@ async function main(): Promise<number> {
   program.exitOverride().showHelpAfterError(false);
   handOnLogFlags(program);
   addInstance(program);
+  addPgbouncer(program);
   addWal(program);
   addSmallCommands(program);
-  addMissing(program);
   const override = (command: Command): void => {
     for (const child of command.commands) {
       child.exitOverride();

@@ -28,6 +28,8 @@ export interface BuildContext {
   pullSecretName: string;
   /** Operand image of clusters that name none. */
   defaultPostgresImage: string;
+  /** PgBouncer image of poolers that name none. */
+  defaultPgbouncerImage: string;
   /** Days that a certificate is valid. */
   certificateDurationDays: number;
   /** Days before its end at which a certificate is renewed. */
@@ -52,6 +54,7 @@ export const defaultBuildContext: BuildContext = {
   securityContextConstraints: false,
   pullSecretName: "cnpg-pull-secret",
   defaultPostgresImage: "ghcr.io/cloudnative-pg/postgresql:18.4-system-trixie",
+  defaultPgbouncerImage: "ghcr.io/cloudnative-pg/pgbouncer:1.25.1",
   certificateDurationDays: 90,
   expiringThresholdDays: 7,
   monitoringQueriesConfigMap: "",

@@ -75,31 +75,33 @@ export function wantsPodMonitor(cluster: Cluster): boolean {
 /** The scrape target of a cluster's instances. */
 export function buildPodMonitor(cluster: Cluster, context: BuildContext): PodMonitor {
   const names = childNames(clusterName(cluster));
-  const monitoring = cluster.spec.monitoring;
-  const tls = monitoring?.tls?.enabled ?? false;
   return {
     apiVersion: "monitoring.coreos.com/v1",
     kind: "PodMonitor",
     metadata: childMetadata(cluster, context, { name: names.shared, labels: appLabels(cluster) }),
     spec: {
       selector: { matchLabels: { [labels.cluster]: clusterName(cluster), [labels.podRole]: "instance" } },
-      podMetricsEndpoints: [
-        present<PodMetricsEndpoint>({
-          port: "metrics",
-          scheme: tls ? "https" : undefined,
-          tlsConfig: tls
-            ? {
-                ca: { secret: { name: secretNames(cluster).serverCa, key: "ca.crt" } },
-                serverName: names.rw,
-                insecureSkipVerify: true,
-              }
-            : undefined,
-          metricRelabelings: monitoring?.podMonitorMetricRelabelings,
-          relabelings: monitoring?.podMonitorRelabelings,
-        }),
-      ],
+      podMetricsEndpoints: [buildMetricsEndpoint(cluster.spec.monitoring, secretNames(cluster).serverCa, names.rw)],
     },
   };
+}
+
+/** How Prometheus scrapes the port `metrics` of an instance or a pooler. */
+export function buildMetricsEndpoint(
+  monitoring: Monitoring | undefined,
+  caSecret: string,
+  serverName: string,
+): PodMetricsEndpoint {
+  const tls = monitoring?.tls?.enabled ?? false;
+  return present<PodMetricsEndpoint>({
+    port: "metrics",
+    scheme: tls ? "https" : undefined,
+    tlsConfig: tls
+      ? { ca: { secret: { name: caSecret, key: "ca.crt" } }, serverName, insecureSkipVerify: true }
+      : undefined,
+    metricRelabelings: monitoring?.podMonitorMetricRelabelings,
+    relabelings: monitoring?.podMonitorRelabelings,
+  });
 }
 
 /** Whether a live scrape target asks for the same, once what its definition fills in is left aside. */

@@ -25,6 +25,6 @@ export function containerSecurityContext(cluster: Cluster): SecurityContext {
   };
 }
 
-function seccompProfile(cluster: Cluster): SeccompProfile {
+export function seccompProfile(cluster: Cluster): SeccompProfile {
   return cluster.spec.seccompProfile ?? { type: "RuntimeDefault" };
 }

@@ -129,7 +129,8 @@ function serviceSelector(cluster: Cluster, kind: DefaultService): Record<string,
   }
 }
 
-function noteSpec(service: Service): Service {
+/** The Service with the note of its spec, which a later update is compared with. */
+export function noteSpec(service: Service): Service {
   return {
     ...service,
     metadata: {

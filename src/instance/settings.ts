@@ -46,12 +46,12 @@ export interface InstanceFlags {
   metricsPortTls?: boolean;
 }
 
-function required(value: string | undefined, flag: string, variable: string): string {
+export function required(value: string | undefined, flag: string, variable: string): string {
   if (value) return value;
   throw new Error(`${flag} is missing: give the flag or set ${variable}`);
 }
 
-function portOf(text: string | undefined, otherwise: number): number {
+export function portOf(text: string | undefined, otherwise: number): number {
   if (!text) return otherwise;
   const port = Number(text);
   if (!Number.isInteger(port) || port < 0 || port > 65_535) throw new Error(`"${text}" is not a port number`);

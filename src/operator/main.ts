@@ -26,6 +26,7 @@ import { createStatusClient } from "./instances/status-client.ts";
 import { createPluginDirectory } from "./plugins/plugin-directory.ts";
 import { reviewByPlugins } from "./plugins/review.ts";
 import { concernsPlugins, withoutPlugins } from "./plugins/without-plugins.ts";
+import { createPoolerPrograms } from "./pooler/pooler-programs.ts";
 import { createLeadership } from "./startup/leadership.ts";
 import { loadSettings } from "./startup/load-settings.ts";
 import { gatherFacts } from "./startup/operator-facts.ts";
@@ -205,6 +206,8 @@ export async function runOperator(options: OperatorOptions, signal: AbortSignal)
   for (const program of backupPrograms) groups.add("leader", program);
   const roles = { api, stores, clock, logger, metrics, context: facts.operator.context };
   for (const program of createDatabaseRolePrograms(roles)) groups.add("leader", program);
+  const poolers = { ...roles, events, podMonitors: createKindProbe(api, resources.podMonitors, clock) };
+  for (const program of createPoolerPrograms(poolers)) groups.add("leader", program);
   groups.add(
     "others",
     createLeadership(options, settings, () => groups.startLeaderWork(), metrics),

@@ -6,7 +6,6 @@ export interface OperatorSettings {
   /** Namespaces to watch; empty = all. */
   watchNamespaces: readonly string[];
   context: BuildContext;
-  pgbouncerImageName: string;
   inPlaceManagerUpdates: boolean;
   clustersRolloutDelayMs: number;
   instancesRolloutDelayMs: number;
@@ -83,13 +82,13 @@ export function compileSettings(sources: readonly SettingSource[], onUnreadable?
       ...(userTimeout === undefined ? {} : { standbyTcpUserTimeout: String(userTimeout) }),
       pullSecretName: optional("PULL_SECRET_NAME") ?? base.pullSecretName,
       defaultPostgresImage: text("POSTGRES_IMAGE_NAME", base.defaultPostgresImage),
+      defaultPgbouncerImage: text("PGBOUNCER_IMAGE_NAME", base.defaultPgbouncerImage),
       certificateDurationDays: integer("CERTIFICATE_DURATION", "days", 1) ?? base.certificateDurationDays,
       expiringThresholdDays: integer("EXPIRING_CHECK_THRESHOLD", "days", 1) ?? base.expiringThresholdDays,
       monitoringQueriesConfigMap: optional("MONITORING_QUERIES_CONFIGMAP") ?? base.monitoringQueriesConfigMap,
       monitoringQueriesSecret: optional("MONITORING_QUERIES_SECRET") ?? base.monitoringQueriesSecret,
       includePlugins: list("INCLUDE_PLUGINS", base.includePlugins),
     },
-    pgbouncerImageName: text("PGBOUNCER_IMAGE_NAME", "ghcr.io/cloudnative-pg/pgbouncer:1.25.1"),
     inPlaceManagerUpdates: flag("ENABLE_INSTANCE_MANAGER_INPLACE_UPDATES", false),
     clustersRolloutDelayMs: (integer("CLUSTERS_ROLLOUT_DELAY", "seconds", 0) ?? 0) * 1_000,
     instancesRolloutDelayMs: (integer("INSTANCES_ROLLOUT_DELAY", "seconds", 0) ?? 0) * 1_000,

@@ -27,6 +27,8 @@ export interface SqlTarget {
   tls?: { ca: string; cert?: string; key?: string };
   /** A physical-replication session (IDENTIFY_SYSTEM and the like). */
   replication?: boolean;
+  /** Called when a notification arrives on a channel that the session listens to, and when its connection ends. */
+  onActivity?: () => void;
 }
 
 /** Opens sessions. Connect errors carry the server's SQLSTATE in `code` when there is one. */

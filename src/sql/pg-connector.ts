@@ -83,6 +83,7 @@ class PgSession implements SqlRawSession {
     client.on("error", (error) => {
       this.#broken ??= error;
     });
+    if (target.onActivity) client.on("notification", target.onActivity).on("end", target.onActivity);
     signal?.addEventListener("abort", this.#abort, { once: true });
   }
 

@@ -1,3 +1,4 @@
+import type { Pooler } from "../../api/generated/pooler.ts";
 import { defaultMonitoringName } from "../../api/names.ts";
 import { readClusterStores, storeNames } from "../../barman/cluster-stores.ts";
 import { resources } from "../../kube/resources.ts";
@@ -32,5 +33,11 @@ export async function readLiveCluster(session: Session, name: string): Promise<S
       list(kind, (it) => (it["spec"] as { cluster?: { name?: string } }).cluster?.name === name),
     ),
   ]);
-  return groups.flat().map((object) => ({ object: withoutDefaults(object), locate: () => namespace }));
+  const found = groups.flat();
+  for (const pooler of found.filter((it) => it.kind === "Pooler")) {
+    const reference = (pooler as unknown as Pooler).spec.pgbouncer.imageCatalogRef;
+    const isIt = (it: Manifest) => it.kind === reference?.kind && it.metadata.name === reference.name;
+    if (reference && !found.some(isIt)) found.unshift(...(await list(reference.kind as CrdKind, isIt)));
+  }
+  return found.map((object) => ({ object: withoutDefaults(object), locate: () => namespace }));
 }

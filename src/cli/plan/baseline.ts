@@ -36,7 +36,7 @@ export async function baselineOfCluster(
   for (const { kind, metadata } of own) {
     const scope = isGlobal ? undefined : metadata.namespace;
     want(kind as CrdKind, scope);
-    if (kind === "Cluster" || kind === "ObjectStore" || kind.endsWith("Catalog")) {
+    if (kind === "Cluster" || kind === "ObjectStore" || kind === "Pooler" || kind.endsWith("Catalog")) {
       for (const related of ["Cluster", "ObjectStore", "ImageCatalog"] as const) want(related, scope);
     }
   }
@@ -44,6 +44,11 @@ export async function baselineOfCluster(
     [...wanted.values()].map(([kind, scope]) => orIfAbsent(listOwn(api, kind, scope), [])),
   );
   const stored = lists.flat();
+  // A catalog or a Cluster can replace the pods of Poolers. Whoever may not list those still gets the rest of the plan.
+  for (const [kind, scope] of wanted.values()) {
+    if (kind !== "Cluster" || wanted.has(`Pooler/${scope}`)) continue;
+    stored.push(...(await orIfDenied(listOwn(api, "Pooler", scope), [])));
+  }
   const usesGlobalCatalog = JSON.stringify([own, stored].flat().map((it) => it["spec"])).includes(
     '"ClusterImageCatalog"',
   );

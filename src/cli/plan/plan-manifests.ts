@@ -10,6 +10,7 @@ import { type Manifest, ownKind, type SourceManifest } from "../manifests/manife
 import { applyManifest, changedFields, type FieldChange, withDefaults } from "./apply.ts";
 import { clusterEffects, running } from "./cluster-effects.ts";
 import { type Effect, effect } from "./effect.ts";
+import { poolerEffects } from "./pooler-effects.ts";
 import type { ClusterWorld } from "./simulation.ts";
 
 /** What the manifests are compared with. */
@@ -81,9 +82,10 @@ export function planManifests(manifests: readonly SourceManifest[], baseline: Ba
     } else if (!isRefused(plan)) {
       const worldOf = (objects: Map<string, Manifest>) => clusterWorld(objects, key, baseline.context);
       const effects = stored.kind === "Cluster" ? clusterEffects(worldOf(before), worldOf(after), baseline.live) : [];
+      if (stored.kind === "Pooler") effects.push(...poolerEffects(key, before, after, baseline.context));
       const acts = effects.some((it) => it.kind !== "warning");
       // A Cluster outside of the manifests is mentioned only for what they do to it.
-      const isConcerned = plans.has(key) || (acts && isAffected(worldOf(before), effects));
+      const isConcerned = plans.has(key) || stored.kind === "Pooler" || (acts && isAffected(worldOf(before), effects));
       if (isConcerned) plan.effects.unshift(...effects);
       if (!acts && plan.changes.length > 0) plan.effects.unshift(effect("update", "applied without a restart"));
     }

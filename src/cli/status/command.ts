@@ -3,6 +3,7 @@ import { isKubeError } from "../../ports/kube-api.ts";
 import { pollInstances } from "../cluster/instances.ts";
 import { getCluster, orIfDenied, type Session } from "../cluster/session.ts";
 import type { Terminal } from "../terminal.ts";
+import { poolerProblems, readPoolers, renderPoolers } from "./poolers.ts";
 import { findProblems } from "./problems.ts";
 import { renderStatus } from "./render.ts";
 import { buildReport } from "./report.ts";
@@ -47,8 +48,9 @@ async function describeCluster(session: Session, name: string, flags: StatusFlag
   ]);
   const facts = { cluster, instances, backups, stores, now: new Date(clock.now()) };
   const report = buildReport(facts);
-  const problems = findProblems(facts, report);
-  if (flags.output === "text") return renderStatus(report, problems).join("\n");
+  const poolers = await readPoolers(session, name);
+  const problems = [...findProblems(facts, report), ...poolerProblems(poolers, namespace)];
+  if (flags.output === "text") return renderStatus(report, problems, renderPoolers(poolers)).join("\n");
   const healthy = problems.every((it) => it.severity !== "error");
-  return JSON.stringify({ healthy, ...report, problems }, null, flags.watch ? undefined : 2);
+  return JSON.stringify({ healthy, ...report, poolers, problems }, null, flags.watch ? undefined : 2);
 }

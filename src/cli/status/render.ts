@@ -3,7 +3,11 @@ import { formatBytes, formatDuration, formatTable, plural } from "../terminal.ts
 import type { Problem } from "./problems.ts";
 import type { ClusterReport, InstanceReport } from "./report.ts";
 
-export function renderStatus(report: ClusterReport, problems: readonly Problem[]): string[] {
+export function renderStatus(
+  report: ClusterReport,
+  problems: readonly Problem[],
+  poolers: readonly string[] = [],
+): string[] {
   const ready = report.instances.filter((it) => it.ready).length;
   const summary = [
     `${ready}/${report.desiredInstances} ready`,
@@ -17,6 +21,7 @@ export function renderStatus(report: ClusterReport, problems: readonly Problem[]
     "",
     ...formatTable([["INSTANCE", "ROLE", "STATE", "REPLICATION", "LAG", "LSN", "NODE"], ...report.instances.map(row)]),
     "",
+    ...poolers,
     ...formatTable([...archiveRows(report), ...recoveryRows(report)]),
     ...problems.flatMap(({ severity, cause, remedy }) => ["", `${severity.toUpperCase()}: ${cause}`, `  ${remedy}`]),
   ];

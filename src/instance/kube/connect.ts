@@ -19,7 +19,7 @@ import type { InstanceSettings } from "../settings.ts";
 import { readSystemUser } from "./identity.ts";
 
 /** Opens the connection to the API server: of the pod, or of the kubeconfig file that a test names. */
-async function connectKube(clock: Clock, environment: Readonly<Record<string, string>>): Promise<KubeClient> {
+export async function connectKube(clock: Clock, environment: Readonly<Record<string, string>>): Promise<KubeClient> {
   const kubeconfig = environment["KUBECONFIG"];
   if (kubeconfig) {
     const { loadKubeconfigConnection } = await import("../../kube/kubeconfig.ts");

@@ -1,15 +1,18 @@
 import { exitCodeDiskFull } from "../../api/constants.ts";
 import { parseTargetPrimary } from "../../api/pg-status.ts";
+import { drainLimitMs } from "../../api/pooler-pause.ts";
 import { planPostmasterExit } from "../../plan/instance/postmaster-exit.ts";
 import { isAlone } from "../../plan/instance/right-to-write.ts";
 import { planStart } from "../../plan/instance/role.ts";
 import { planEscalation, planStop, type StopCause, type StopPlan } from "../../plan/instance/shutdown.ts";
+import { isPlannedStop } from "../../plan/pooler/pause.ts";
 import type { PostmasterExit } from "../../ports/postmaster-host.ts";
 import { defaultWalSegmentBytes } from "../../postgres/wal-name.ts";
 import { within } from "../../runtime/within.ts";
 import { probeWalSpace, type WalSpace } from "../data/wal-space.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import type { PrimaryLease } from "../lease/primary-lease.ts";
+import { PoolerPause } from "./pooler-pause.ts";
 import type { Postmaster } from "./postmaster.ts";
 import { StopRun } from "./stop-run.ts";
 
@@ -134,8 +137,9 @@ export class Lifecycle {
       const plan = await this.#plan(cause);
       if (this.#stop) {
         this.#stop.harden(plan, cause);
+        if (!isPlannedStop(cause)) this.#stop.skipPoolers();
       } else {
-        this.#stop = new StopRun(context, postmaster, plan);
+        this.#stop = new StopRun(context, postmaster, plan, this.#poolerPause(cause, plan));
         this.observeCluster();
       }
       const stop = this.#stop;
@@ -245,11 +249,13 @@ export class Lifecycle {
   observeCluster(): void {
     const { context } = this.#options;
     if (!this.#stop) return;
+    const target = parseTargetPrimary(context.state.cluster?.status?.targetPrimary);
+    if (target.kind === "pending") this.#stop.skipPoolers();
     const escalation = planEscalation({
       mode: this.#stop.mode,
       isPrimary: this.#isPrimary,
       me: context.settings.podName,
-      target: parseTargetPrimary(context.state.cluster?.status?.targetPrimary),
+      target,
       leaseLost: false,
       isolated: context.state.isolated,
       clusterDeleted: context.state.clusterDeleted,
@@ -268,6 +274,14 @@ export class Lifecycle {
       smartShutdownMs: (spec?.smartShutdownTimeout ?? 180) * 1000,
       switchoverDelayMs: (spec?.switchoverDelay ?? 3600) * 1000,
     });
+  }
+
+  /** The wait for poolers takes no longer than the checkpoint may, which is a share of the stop's own time limit. */
+  #poolerPause(cause: StopCause, { checkpointMs }: StopPlan): PoolerPause | undefined {
+    const { context } = this.#options;
+    const { cluster } = context.state;
+    const drainMs = cluster && isPlannedStop(cause) ? Math.min(drainLimitMs(cluster), checkpointMs) : 0;
+    return drainMs > 0 ? new PoolerPause(context, drainMs) : undefined;
   }
 
   /** Where the WAL of a primary ends that was stopped in order: a successor has to have all of it, and then need ask nobody. */

@@ -1,6 +1,7 @@
 import { isHarder, type StopMode, type StopPlan, severity } from "../../plan/instance/shutdown.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { closeLocalSessions, withSession } from "../local-sql.ts";
+import type { PoolerPause } from "./pooler-pause.ts";
 import type { Postmaster } from "./postmaster.ts";
 
 /** How long PostgreSQL's own end of an immediate stop is waited for before it is killed. */
@@ -18,6 +19,7 @@ function deferred(): { promise: Promise<void>; resolve: () => void } {
 export class StopRun {
   readonly #context: InstanceContext;
   readonly #postmaster: Postmaster;
+  readonly #poolers: PoolerPause | undefined;
   #steps: StopPlan["steps"];
   /** The hardest mode asked for so far beyond the plan's own pace. */
   #wanted: StopMode = "smart";
@@ -26,8 +28,9 @@ export class StopRun {
   #logged: Promise<void> = Promise.resolve();
   readonly done: Promise<void>;
 
-  constructor(context: InstanceContext, postmaster: Postmaster, plan: StopPlan) {
+  constructor(context: InstanceContext, postmaster: Postmaster, plan: StopPlan, poolers?: PoolerPause) {
     this.#context = context;
+    this.#poolers = poolers;
     this.#postmaster = postmaster;
     this.#steps = plan.steps;
     this.#wanted = plan.steps[0]?.mode ?? "fast";
@@ -50,6 +53,12 @@ export class StopRun {
     this.#context.logger.info("Stopping PostgreSQL harder", { mode, reason });
     this.#wanted = mode;
     this.#escalated.resolve();
+    this.skipPoolers();
+  }
+
+  /** Waits for no pooler from now on. */
+  skipPoolers(): void {
+    this.#poolers?.cancel();
   }
 
   /** Takes the steps of another plan when it is the harder one, be it only by its time limit. */
@@ -67,21 +76,32 @@ export class StopRun {
   }
 
   async #run(plan: StopPlan): Promise<void> {
-    if (plan.checkpointMs > 0) await this.#checkpoint(plan.checkpointMs);
+    if (plan.checkpointMs > 0) await this.#prepare(plan);
     for (let mode: StopMode | undefined = this.#wanted; mode && this.#postmaster.pid !== undefined; ) {
       this.#mode = mode;
       const limitMs = this.#limitOf(mode);
       this.#context.logger.info("Shutting down instance", { mode, limitMs: limitMs ?? null });
       const exited = this.#postmaster.exited();
       this.#postmaster.stop(mode);
+      this.#poolers?.signalled();
       // From here on no new session is let in, so none of ours comes back.
       void closeLocalSessions(this.#context);
       const outcome = await this.#race(exited, limitMs ?? killAfterMs);
       if (outcome === "exited") break;
       mode = this.#next(mode, outcome === "escalated");
     }
+    this.skipPoolers();
     // Nobody waits for this: the lease is given back first.
     this.#logged = this.#context.data.logControl(this.#context.logger, "postmaster has exited");
+  }
+
+  async #prepare({ checkpointMs, steps: [first] }: StopPlan): Promise<void> {
+    const checkpoint = this.#checkpoint(checkpointMs);
+    // A switchover empties the read-write Service at once, so its pause cannot wait for the checkpoint.
+    if (first?.mode === "smart") await checkpoint;
+    await Promise.all([checkpoint, first && this.#poolers?.prepare(first)]);
+    // An escalation up to here has set the first mode, and must not end it too.
+    this.#escalated = deferred();
   }
 
   #next(mode: StopMode, escalated: boolean): StopMode {

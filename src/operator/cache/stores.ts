@@ -82,6 +82,7 @@ export function createOperatorStores(options: OperatorStoresOptions) {
     leases: store(resources.leases, ofClusters),
     nodes: store(resources.nodes, { transform: slimNode }),
     poolers: store(resources.poolers),
+    poolerDeployments: store(resources.deployments, { labelSelector: labels.poolerName }),
     databaseRoles: store(resources.databaseRoles),
     imageCatalogs: store(resources.imageCatalogs),
     clusterImageCatalogs: store(resources.clusterImageCatalogs),

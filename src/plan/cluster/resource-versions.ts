@@ -43,7 +43,9 @@ export function configMapVersions(
 /** Whether the operator makes the pooler's user and certificate itself. */
 export function usesAutomatedIntegration(pooler: Pooler): boolean {
   const bouncer = pooler.spec.pgbouncer;
-  return bouncer !== undefined && !bouncer.authQuery && !bouncer.authQuerySecret && !bouncer.serverTLSSecret;
+  return (
+    bouncer !== undefined && !bouncer.authQuery && !bouncer.authQuerySecret?.name && !bouncer.serverTLSSecret?.name
+  );
 }
 
 /** Secrets through which poolers authenticate; a Secret of somebody else is left out. */
@@ -55,7 +57,9 @@ export function poolerIntegrations(
   const secret = observed.secrets.get(name);
   const isOurs = !secret || ownsObject(cluster, secret);
   const isUsed = observed.poolers.some(usesAutomatedIntegration);
-  return { pgBouncerIntegration: isUsed && isOurs ? { secrets: [name] } : {} };
+  // A list, even an empty one, tells the primary that there are poolers to pause.
+  if (observed.poolers.length === 0) return { pgBouncerIntegration: {} };
+  return { pgBouncerIntegration: { secrets: isUsed && isOurs ? [name] : [] } };
 }
 
 function externalClusterSecrets(cluster: Cluster): string[] {

@@ -1,4 +1,5 @@
 import type { Pooler } from "../../api/generated/pooler.ts";
+import { pauseLimitWarnings } from "../../api/pooler-pause.ts";
 import { type FieldIssue, invalid, required } from "./field-issue.ts";
 import { pgbouncerParameters } from "./pgbouncer-parameters.ts";
 import { when } from "./rule.ts";
@@ -29,6 +30,8 @@ export function poolerWarnings(pooler: Pooler): string[] {
   ].some(Boolean);
   return [
     ...validationWarnings(pooler),
+    ...pauseLimitWarnings(pooler),
+    ...ignoredFieldWarnings(pooler),
     ...(isManual(pooler)
       ? [
           `The operator won't handle the Pooler ${quote(pooler.metadata.name)} integration with the Cluster ` +
@@ -43,6 +46,25 @@ export function poolerWarnings(pooler: Pooler): string[] {
         ]
       : []),
   ];
+}
+
+/** Fields of the templates that the operator has to decide itself. */
+function ignoredFieldWarnings({ metadata, spec: { template, serviceTemplate } }: Pooler): string[] {
+  const bootstrap = template?.spec?.initContainers?.find((it) => it.name === "bootstrap-controller");
+  const isOther = (name: string | undefined) => Boolean(name) && name !== metadata.name;
+  const fields: [given: unknown, path: string, why: string][] = [
+    [isOther(template?.metadata?.name), "template.metadata.name", "pods are named after the Pooler"],
+    [template?.spec?.serviceAccountName, "template.spec.serviceAccountName", "use spec.serviceAccountName"],
+    [template?.spec?.serviceAccount, "template.spec.serviceAccount", "use spec.serviceAccountName"],
+    [
+      bootstrap?.image || bootstrap?.command,
+      "template.spec.initContainers",
+      "bootstrap-controller runs the operator's image and command",
+    ],
+    [isOther(serviceTemplate?.metadata?.name), "serviceTemplate.metadata.name", "the Service has the Pooler's name"],
+    [serviceTemplate?.spec?.selector, "serviceTemplate.spec.selector", "the Service selects the Pooler's pods"],
+  ];
+  return fields.filter(([given]) => given).map(([, path, why]) => `spec.${path} is overridden: ${why}`);
 }
 
 function checkPgbouncer(pooler: Pooler): FieldIssue[] {

@@ -1,6 +1,7 @@
 import { archiveMode } from "../../api/cluster-facts.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
 import { annotations } from "../../api/labels.ts";
+import { pauseLimitWarnings } from "../../api/pooler-pause.ts";
 import { parseGoDuration } from "../../postgres/go-duration.ts";
 import { type Advice, formatAdvice } from "./advice.ts";
 import { archiveAdvice, archiveChangeAdvice } from "./archive-advice.ts";
@@ -23,6 +24,7 @@ export function generalWarnings(given: Cluster): string[] {
     ...parameterWarnings(given),
     ...monitoringWarnings(spec),
     ...ownerWarnings(given),
+    ...pauseLimitWarnings(given),
     ...(spec.nodeMaintenanceWindow
       ? ["spec.nodeMaintenanceWindow is deprecated: rely on the disruption budgets and on switchover when draining"]
       : []),

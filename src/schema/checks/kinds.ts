@@ -61,13 +61,6 @@ const settings: AdmissionSettings = {
   includePlugins: [],
 };
 
-const poolerAdvice: Advice = {
-  rule: "pooler",
-  path: "",
-  message:
-    "the cnpg-ts operator does not run PgBouncer yet, so this Pooler gets no pods. Connect to the cluster's -rw Service",
-};
-
 /** Checks an object that has its kind's shape. A field that is refused gets no warning on top. */
 export function checkKind(object: OwnObject, options: CheckOptions): Problem[] {
   const problems = admissionIssues(object, options).map((issue) => toProblem(issue));
@@ -134,7 +127,7 @@ function adviceFor(object: OwnObject): Advice[] {
         ...objectStoreNoEffectAdvice(object),
       ];
     case "Pooler":
-      return [poolerAdvice, ...poolerWarnings(object).map(fromWebhook)];
+      return poolerWarnings(object).map(fromWebhook);
     default:
       return [];
   }

@@ -1,6 +1,8 @@
 // Mistakes that only show across objects. All are warnings: what is missing here may be defined elsewhere.
 import { barmanPluginName } from "../../api/constants.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
+import type { Pooler } from "../../api/generated/pooler.ts";
+import { findPoolerConflict } from "../../api/pooler.ts";
 import { readClusterStores } from "../../barman/cluster-stores.ts";
 import type { Advice } from "../admission/advice.ts";
 import { archiveFolder, archiveUrl, ownParametersPath } from "../admission/archive-advice.ts";
@@ -46,9 +48,10 @@ function referenceAdvice(object: OwnObject, namespace: string, all: ObjectIndex)
         ...unanimous(clusters.map((cluster) => backupAdvice(object.spec, cluster))),
       ];
     }
+    case "Pooler":
+      return [...clusterNameAdvice(object.spec.cluster.name, namespace, all), ...poolerAdvice(object, namespace, all)];
     case "Database":
     case "DatabaseRole":
-    case "Pooler":
     case "Publication":
     case "Subscription":
       return clusterNameAdvice(object.spec.cluster.name ?? "", namespace, all);
@@ -112,6 +115,22 @@ function catalogAdvice({ spec }: Cluster, namespace: string, all: ObjectIndex): 
       return majors.includes(major) ? [] : [{ rule: "catalog-major", path: "spec.imageCatalogRef.major", message }];
     }),
   );
+}
+
+function poolerAdvice(pooler: Pooler, namespace: string, all: ObjectIndex): Advice[] {
+  const conflicts = all.find("Cluster", namespace, pooler.spec.cluster.name).map((cluster): Advice[] => {
+    const conflict = findPoolerConflict(pooler, cluster);
+    return conflict ? [{ rule: "pooler", ...conflict }] : [];
+  });
+  const { kind, name = "", key } = pooler.spec.pgbouncer.imageCatalogRef ?? {};
+  const catalogs =
+    kind === "ImageCatalog" ? all.find(kind, namespace, name) : all.find("ClusterImageCatalog", "", name);
+  const missing = catalogs.map((catalog): Advice[] => {
+    if (catalog.spec.componentImages?.some((image) => image.key === key)) return [];
+    const message = `${kind} "${name}" has no image with the key "${key}". Add one to its componentImages`;
+    return [{ rule: "pooler", path: "spec.pgbouncer.imageCatalogRef.key", message }];
+  });
+  return [...unanimous(conflicts), ...unanimous(missing)];
 }
 
 function backupAdvice(request: BackupRequest, { metadata, spec }: Cluster): Advice[] {

@@ -56,6 +56,7 @@ it("are named in order, and made once", async () => {
     pluginImage,
     postgresImage("17"),
     postgresImage("18"),
+    "localhost/pgbouncer:1",
   ]);
   const lines: string[] = [];
   expect(await ensureImageArchives({ log: (line) => lines.push(line) })).toEqual(archives);

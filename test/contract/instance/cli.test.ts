@@ -31,12 +31,10 @@ test("version tells the compatible version", async () => {
   });
 });
 
-test.each([[["pgbouncer", "run"], "pgbouncer run is not available in this version"]])(
-  "%j fails with one clear line",
-  async (args, message) => {
-    expect(await manager(args)).toEqual({ code: 1, stdout: "", stderr: `${message}\n` });
-  },
-);
+test("pgbouncer run without its Pooler's name fails with one clear line", async () => {
+  const stderr = "--pooler-name is missing: give the flag or set POOLER_NAME\n";
+  expect(await manager(["pgbouncer", "run"])).toEqual({ code: 1, stdout: "", stderr });
+});
 
 test.each([[["instance"]], [["instance", "run", "--no-such-flag"]], [["nonsense"]], [["wal-archive"]]])(
   "%j is refused with exit code 1",

@@ -203,13 +203,18 @@ export class Lab {
     return createHash("sha256").update(key).digest("hex");
   }
 
-  async renewServerCertificate(): Promise<void> {
-    const { cert, key } = await this.#authority.issue("lab-rw");
+  renewServerCertificate(): Promise<void> {
+    return this.issueSecret("lab-server", "lab-rw");
+  }
+
+  /** Writes a new certificate of the lab's CA into a Secret. */
+  async issueSecret(name: string, commonName: string): Promise<void> {
+    const { cert, key } = await this.#authority.issue(commonName);
     const stringData = { "tls.crt": cert, "tls.key": key };
     await this.apply({
       apiVersion: "v1",
       kind: "Secret",
-      metadata: { name: "lab-server" },
+      metadata: { name },
       type: "kubernetes.io/tls",
       stringData,
     });

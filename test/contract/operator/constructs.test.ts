@@ -12,6 +12,7 @@ import {
 } from "../../../constructs/index.ts";
 import { archivedCluster } from "../../../examples/archived-cluster.ts";
 import { orders } from "../../../examples/orders.ts";
+import { pooledCluster } from "../../../examples/pooled-cluster.ts";
 import { siteOf } from "../../../examples/two-sites.ts";
 import { choosePort } from "../../../local/process/free-port.ts";
 import { waitFor } from "../../../local/process/wait.ts";
@@ -49,7 +50,7 @@ afterAll(async () => {
 
 function synthesize(define) {
   const app = new App();
-  setDefaults(app, { strict: true, ignoreWarnings: ["pooler"] });
+  setDefaults(app, { strict: true });
   define(new Chart(app, "test", { namespace: "default" }), app);
   return app.charts.flatMap((chart) => Testing.synth(chart));
 }
@@ -115,9 +116,10 @@ test("so are the examples", async () => {
   const objects = synthesize((_chart, app) => {
     orders(app);
     archivedCluster(app);
+    pooledCluster(app);
     for (const site of ["east", "west"]) siteOf(app, site, { primary: "east" });
   });
-  expect(objects).toHaveLength(14);
+  expect(objects).toHaveLength(17);
   await expectStoredAsWritten(objects);
 });
 

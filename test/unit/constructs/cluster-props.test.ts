@@ -56,7 +56,7 @@ describe("props and spec", () => {
     [{ recovery: { from: { store: "s", serverName: "a" }, targetTime: "" } }, "is not a time"],
     [{ networkPolicy: { allowFrom: [{}] } }, "needs either pods or a range"],
     [{ monitoring: true, spec: { monitoring: { enablePodMonitor: true } } }, "the same PodMonitor"],
-    [{ poolers: { rw: {} } }, "does not run PgBouncer yet"],
+    [{ poolers: { rw: {} } }, 'Rename the Pooler, like "db-pooler-rw"'],
   ])("%j is refused", (props, remedy) => {
     expect(() => specOf(props)).toThrow(remedy);
   });
@@ -262,6 +262,9 @@ describe("connection", () => {
       PGPASSWORD: secretKey("pw", "password"),
     });
     expect(db.connectionFor({ via: db.addPooler("pool") }).host).toEqual({ value: "db-pool.shop" });
+    const serviceTemplate = { spec: { ports: [{ name: "pgbouncer", port: 6432 }] } };
+    const other = db.addPooler("other", { spec: { serviceTemplate } });
+    expect(db.connectionFor({ via: other }).port).toEqual({ value: "6432" });
     expect(() => db.connectionFor({ database }).uri).toThrow("connection.env");
     expect(() => db.connectionFor({ role: db.addRole("group") }).password).toThrow("has no password");
   });

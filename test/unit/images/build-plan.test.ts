@@ -6,7 +6,7 @@ import { parseImageSettings, readImageSettings } from "../../../images/dockerfil
 import { isLoopback } from "../../../images/push.ts";
 
 const programs = [operatorImage, pluginImage];
-const postgres = [postgresImage("17"), postgresImage("18")];
+const postgres = [postgresImage("17"), postgresImage("18"), "localhost/pgbouncer:1"];
 const both = ["amd64", "arm64"];
 const plan = (flags: BuildFlags, env = {}, postgresObstacle?: string) =>
   planBuild(flags, { env, version: "1.2.3", postgresObstacle });

@@ -13,6 +13,7 @@ it("the quickstart needs no extra", () => {
 it("a claim of the CSI class, or a container of PostgreSQL 18, asks for its extra", () => {
   expect(wantedExtras([claim("csi-loop")], [])).toEqual(["csi"]);
   expect(wantedExtras([], [pod("localhost/postgresql:18")])).toEqual(["postgresql-18"]);
+  expect(wantedExtras([], [pod("localhost/pgbouncer:1")])).toEqual(["pgbouncer"]);
   const initContainers = [{ image: "localhost/postgresql:18" }];
   expect(wantedExtras([], [{ spec: { containers: [], initContainers } }])).toEqual(["postgresql-18"]);
 });

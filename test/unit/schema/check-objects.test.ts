@@ -13,6 +13,7 @@ const object = (kind, name, spec, metadata = {}) => ({
 });
 const cluster = (spec = {}, metadata = {}) =>
   object("Cluster", "db", { instances: 1, storage: { size: "1Gi" }, ...spec }, metadata);
+const pooler = (name, spec = {}) => object("Pooler", name, { cluster: { name: "db" }, pgbouncer: {}, ...spec });
 const bucket = { destinationPath: "s3://bucket/", s3Credentials: { inheritFromIAMRole: true } };
 const store = (configuration = {}, metadata = {}) =>
   object("ObjectStore", "store", { configuration: { ...bucket, ...configuration } }, metadata);
@@ -85,7 +86,11 @@ test.each([
   ["a namespace on a cluster-scoped kind", [catalog("ClusterImageCatalog")], /^0 cluster-scoped/],
   ["a major that the catalog lacks", [catalog("ImageCatalog"), fromCatalog("ImageCatalog", 18)], /^1 catalog-major .*major: 17/],
   ["a major that the cluster catalog lacks", [catalog("ClusterImageCatalog", { namespace: undefined }), fromCatalog("ClusterImageCatalog", 18)], /^1 catalog-major/],
-  ["a Pooler", [object("Pooler", "pool", { cluster: { name: "db" }, pgbouncer: {} })], /^0 pooler .*does not run PgBouncer/],
+  ["a Pooler named like a Service of its cluster", [cluster(), pooler("db-rw")], /^1 pooler .*like "db-pooler-rw"/],
+  ["a Pooler for a disabled Service", [cluster({ managed: { services: { disabledDefaultServices: ["ro"] } } }), pooler("pool", { type: "ro" })], /^1 pooler .*no Service of type ro/],
+  ["a key that the catalog lacks", [catalog("ImageCatalog"), pooler("pool", { pgbouncer: { imageCatalogRef: { apiGroup: "postgresql.cnpg.io", kind: "ImageCatalog", name: catalog("ImageCatalog").metadata.name, key: "bouncer" } } })], /^1 pooler .*no image with the key "bouncer"/],
+  ["a name for a Pooler's Service", [pooler("pool", { serviceTemplate: { metadata: { name: "other" } } })], /^0 admission .*the Service has the Pooler's name/],
+  ["an unreadable drain time", [cluster({}, { annotations: { "cnpg-ts.dev/poolerDrainSeconds": "5s" } })], /so 5 is used/],
   ["a size without unit", [cluster({ storage: { size: "10" } })], /^0 quantity .*10 bytes. Use "10Gi"/],
   ["a size in thousandths", [cluster({ storage: { size: "500m" } })], /Use "500Mi"/],
   ["a size in GB", [cluster({ storage: { size: "1GB" } })], /^0 error .*Size value isn't valid. Use "1Gi"/],
