@@ -49,6 +49,10 @@ export async function finishRecovery(
 ): Promise<void> {
   const { files, paths, settings } = context;
   if ((await finishCopy(context, cluster)) === "standby") return;
+  // Replay creates a tablespace that is younger than the backup, but not its directory.
+  for (const { name } of cluster.spec.tablespaces ?? []) {
+    await files.makeDirectory(`${settings.tablespaces}/${name}/data`, 0o700);
+  }
   await writeMinimalAccess(context);
   await files.writeAtomic(`${paths.pgData}/recovery.signal`, "", 0o600);
   await files.remove(paths.standbySignal);
