@@ -1,6 +1,7 @@
 export { barmanPluginName } from "../src/api/constants.ts";
 export type { WarningRule } from "../src/schema/admission/advice.ts";
 export { Backup, type BackupProps, type BackupSpec } from "./backup/backup.ts";
+export { RestoreDrill, type RestoreDrillProps, type RestoreDrillSpec } from "./backup/restore-drill.ts";
 export { ScheduledBackup, type ScheduledBackupProps, type ScheduledBackupSpec } from "./backup/scheduled-backup.ts";
 export { CustomResource, type ResourceProps } from "./base/custom-resource.ts";
 export { type ResourceOptions, setDefaults } from "./base/options.ts";
@@ -17,6 +18,7 @@ export type {
   MemberOptions,
   OneBackupOptions,
   PoolerOptions,
+  RestoreDrillOptions,
   RoleOptions,
 } from "./cluster/members.ts";
 export type { MonitoringOptions } from "./cluster/monitoring.ts";

@@ -10344,6 +10344,404 @@ metadata:
     argocd.argoproj.io/sync-wave: "-2"
     helm.sh/resource-policy: keep
     kustomize.toolkit.fluxcd.io/prune: disabled
+  name: restoredrills.cnpg-ts.dev
+spec:
+  group: cnpg-ts.dev
+  names:
+    kind: RestoreDrill
+    listKind: RestoreDrillList
+    plural: restoredrills
+    singular: restoredrill
+  scope: Namespaced
+  versions:
+    - additionalPrinterColumns:
+        - jsonPath: .metadata.creationTimestamp
+          name: Age
+          type: date
+        - jsonPath: .spec.cluster.name
+          name: Cluster
+          type: string
+        - jsonPath: .status.phase
+          name: Phase
+          type: string
+        - jsonPath: .status.history[0].result
+          name: Result
+          type: string
+        - jsonPath: .status.history[0].reason
+          name: Reason
+          type: string
+        - jsonPath: .status.lastSuccessTime
+          name: Last Success
+          type: date
+        - jsonPath: .status.nextScheduleTime
+          name: Next Run
+          type: string
+      name: v1
+      schema:
+        openAPIV3Schema:
+          description: Restores the latest backup of a cluster into a throwaway instance on a schedule, and checks it.
+          properties:
+            apiVersion:
+              description: Group and version of the schema that the object follows.
+              type: string
+            kind:
+              description: Kind of the object.
+              type: string
+            metadata:
+              type: object
+            spec:
+              description: When to restore which cluster, and what to check.
+              properties:
+                amcheck:
+                  default: Standard
+                  description: "How pg_amcheck runs: Thorough adds --heapallindexed and --parent-check."
+                  enum:
+                    - Standard
+                    - Thorough
+                    - Skip
+                  type: string
+                checks:
+                  description: SQL checks, which run read-only after pg_amcheck.
+                  items:
+                    description: One SQL check.
+                    properties:
+                      database:
+                        description: Database to run it in; by default the application database.
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                      expect:
+                        description: The single value that the query must return, as text.
+                        maxLength: 1024
+                        type: string
+                      name:
+                        description: Name of the check in results.
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                      query:
+                        description: One statement, which must succeed; a Boolean result must be true.
+                        maxLength: 8192
+                        minLength: 1
+                        type: string
+                      timeoutSeconds:
+                        default: 60
+                        description: Statement timeout.
+                        format: int32
+                        maximum: 604800
+                        minimum: 1
+                        type: integer
+                    required:
+                      - name
+                      - query
+                    type: object
+                  maxItems: 20
+                  type: array
+                  x-kubernetes-list-map-keys:
+                    - name
+                  x-kubernetes-list-type: map
+                cluster:
+                  description: Cluster that this object belongs to; it cannot be changed later.
+                  properties:
+                    name:
+                      description: Name of the object.
+                      type: string
+                  required:
+                    - name
+                  type: object
+                  x-kubernetes-validations:
+                    - message: cluster reference is immutable after creation
+                      rule: self == oldSelf
+                immediate:
+                  description: Run as soon as there is a backup, before the schedule asks for it.
+                  type: boolean
+                keepFailed:
+                  description: Keep the Job of a failed run, with its log and volumes, for an hour or until the next run.
+                  type: boolean
+                method:
+                  description: Restore only backups of this method.
+                  enum:
+                    - barmanObjectStore
+                    - volumeSnapshot
+                    - plugin
+                  type: string
+                resources:
+                  description: CPU and memory of the throwaway instance; by default at most 1 CPU and 1Gi.
+                  properties:
+                    claims:
+                      items:
+                        properties:
+                          name:
+                            type: string
+                          request:
+                            type: string
+                        required:
+                          - name
+                        type: object
+                      type: array
+                      x-kubernetes-list-map-keys:
+                        - name
+                      x-kubernetes-list-type: map
+                    limits:
+                      additionalProperties:
+                        anyOf:
+                          - type: integer
+                          - type: string
+                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
+                      type: object
+                    requests:
+                      additionalProperties:
+                        anyOf:
+                          - type: integer
+                          - type: string
+                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
+                      type: object
+                  type: object
+                schedule:
+                  description: Six fields of cron, seconds first, or a word such as @weekly.
+                  maxLength: 256
+                  type: string
+                  x-kubernetes-validations:
+                    - message: schedule needs six fields, seconds first, like "0 0 3 * * 0", or a word like "@weekly"
+                      rule: self.matches('^ *(@.+|([^ ]+ +){5}[^ ]+ *)$')
+                storageClass:
+                  description: StorageClass of the throwaway volumes; by default the cluster's.
+                  minLength: 1
+                  type: string
+                suspend:
+                  description: Start no scheduled runs.
+                  type: boolean
+                timeoutSeconds:
+                  default: 14400
+                  description: Time limit of a run.
+                  format: int32
+                  maximum: 604800
+                  minimum: 10
+                  type: integer
+              required:
+                - cluster
+                - schedule
+              type: object
+            status:
+              description: Results, and what happens next.
+              properties:
+                conditions:
+                  description: What holds for the object at the moment, by type.
+                  items:
+                    description: One statement about the object.
+                    properties:
+                      lastTransitionTime:
+                        description: When the status last changed.
+                        format: date-time
+                        type: string
+                      message:
+                        description: Details for people.
+                        maxLength: 32768
+                        type: string
+                      observedGeneration:
+                        description: Generation of the object that the statement is about.
+                        format: int64
+                        minimum: 0
+                        type: integer
+                      reason:
+                        description: "One word for programs: why the status is what it is."
+                        maxLength: 1024
+                        minLength: 1
+                        pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                        type: string
+                      status:
+                        description: Whether the statement holds.
+                        enum:
+                          - "True"
+                          - "False"
+                          - Unknown
+                        type: string
+                      type:
+                        description: What the statement is about.
+                        maxLength: 316
+                        pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                        type: string
+                    required:
+                      - lastTransitionTime
+                      - message
+                      - reason
+                      - status
+                      - type
+                    type: object
+                  type: array
+                currentRun:
+                  description: The run in progress.
+                  properties:
+                    backup:
+                      description: Name of the Backup that it restores.
+                      type: string
+                    backupId:
+                      description: ID of that backup in the archive.
+                      type: string
+                    deadline:
+                      description: When it times out.
+                      format: date-time
+                      type: string
+                    job:
+                      description: Name of its Job.
+                      type: string
+                    number:
+                      description: Position among the runs of this drill, from 1.
+                      type: integer
+                    startedAt:
+                      description: When it started.
+                      format: date-time
+                      type: string
+                    trigger:
+                      description: What started the run.
+                      enum:
+                        - Schedule
+                        - Request
+                      type: string
+                  required:
+                    - number
+                    - trigger
+                    - job
+                    - startedAt
+                    - deadline
+                  type: object
+                failedRuns:
+                  description: Number of runs that failed.
+                  type: integer
+                history:
+                  description: The last ten runs, newest first.
+                  items:
+                    description: One finished run.
+                    properties:
+                      backup:
+                        description: Name of the Backup that it restores.
+                        type: string
+                      backupId:
+                        description: ID of that backup in the archive.
+                        type: string
+                      deadline:
+                        description: When it times out.
+                        format: date-time
+                        type: string
+                      durationSeconds:
+                        description: Time from start to end.
+                        type: integer
+                      finishedAt:
+                        description: When it ended.
+                        format: date-time
+                        type: string
+                      job:
+                        description: Name of its Job.
+                        type: string
+                      message:
+                        description: What was verified, or the cause of the failure.
+                        type: string
+                      number:
+                        description: Position among the runs of this drill, from 1.
+                        type: integer
+                      reason:
+                        description: Kind of failure.
+                        enum:
+                          - RestoreFailed
+                          - ReplayFailed
+                          - CorruptionFound
+                          - AmcheckFailed
+                          - CheckFailed
+                          - TimedOut
+                          - OutOfMemory
+                          - Interrupted
+                        type: string
+                      recoveredLSN:
+                        description: WAL position that the recovery reached.
+                        type: string
+                      recoveredTime:
+                        description: Time of the last transaction that was replayed.
+                        format: date-time
+                        type: string
+                      result:
+                        description: Whether the backup was restored and passed every check.
+                        enum:
+                          - Passed
+                          - Failed
+                        type: string
+                      startedAt:
+                        description: When it started.
+                        format: date-time
+                        type: string
+                      trigger:
+                        description: What started the run.
+                        enum:
+                          - Schedule
+                          - Request
+                        type: string
+                    required:
+                      - number
+                      - trigger
+                      - job
+                      - startedAt
+                      - deadline
+                      - result
+                      - message
+                      - finishedAt
+                      - durationSeconds
+                    type: object
+                  type: array
+                lastCheckTime:
+                  description: Scheduled times up to this one have been run or skipped.
+                  format: date-time
+                  type: string
+                lastRunRequest:
+                  description: Value of the annotation cnpg-ts.dev/runRequest that last started a run.
+                  type: string
+                lastSuccessTime:
+                  description: When the last run that passed ended.
+                  format: date-time
+                  type: string
+                message:
+                  description: What it waits for, and the remedy.
+                  type: string
+                nextScheduleTime:
+                  description: When the next run is due; in the past while it cannot start.
+                  format: date-time
+                  type: string
+                observedGeneration:
+                  description: Generation of the spec that this status is about.
+                  format: int64
+                  type: integer
+                passedRuns:
+                  description: Number of runs that passed.
+                  type: integer
+                phase:
+                  description: What the drill is doing.
+                  enum:
+                    - Scheduled
+                    - Waiting
+                    - Running
+                    - Suspended
+                  type: string
+                reason:
+                  description: One word for what it waits for.
+                  type: string
+              type: object
+          required:
+            - metadata
+            - spec
+          type: object
+      served: true
+      storage: true
+      subresources:
+        status: {}
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    argocd.argoproj.io/sync-wave: "-2"
+    helm.sh/resource-policy: keep
+    kustomize.toolkit.fluxcd.io/prune: disabled
   name: scheduledbackups.postgresql.cnpg.io
 spec:
   group: postgresql.cnpg.io
@@ -10861,6 +11259,20 @@ rules:
       - volumesnapshotclasses
     verbs:
       - get
+  - apiGroups:
+      - cnpg-ts.dev
+    resources:
+      - restoredrills
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - cnpg-ts.dev
+    resources:
+      - restoredrills/status
+    verbs:
+      - patch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -2,7 +2,7 @@ import type { Construct } from "constructs";
 import { cnpgApiVersion } from "../../src/api/constants.ts";
 import type { ScheduledBackup as ScheduledBackupObject } from "../../src/api/generated/scheduledbackup.ts";
 import { CustomResource, type ResourceProps } from "../base/custom-resource.ts";
-import { formatSchedule, type Schedule } from "../base/values.ts";
+import { type Schedule, withScheduleText } from "../base/values.ts";
 
 /** The whole `spec` of a ScheduledBackup, as the API has it. */
 export type ScheduledBackupSpec = ScheduledBackupObject["spec"];
@@ -15,8 +15,7 @@ export interface ScheduledBackupProps<When extends Schedule = string> extends Re
 /** Backups by schedule; the schedule has six fields, seconds first. */
 export class ScheduledBackup extends CustomResource {
   constructor(scope: Construct, id: string, props: ScheduledBackupProps<Schedule>) {
-    const { schedule } = props.spec ?? {};
-    const spec = typeof schedule === "object" ? { ...props.spec, schedule: formatSchedule(schedule) } : props.spec;
+    const spec = withScheduleText(props.spec);
     super(scope, id, props, { apiVersion: cnpgApiVersion, kind: "ScheduledBackup", spec });
   }
 }

@@ -1,6 +1,7 @@
 // cdk8s validates the whole app again for every chart. The checks here run once and their result is kept until something changes.
 import { ApiObject } from "cdk8s";
 import type { IConstruct } from "constructs";
+import { ownGroup } from "../../src/api/restore-drill.ts";
 import { buildSamplePod } from "../../src/build/sample-pod.ts";
 import { type CheckedObject, checkObject } from "../../src/schema/checks/check-object.ts";
 import type { Problem } from "../../src/schema/checks/finding.ts";
@@ -84,5 +85,7 @@ export class AppCheck {
 }
 
 function isOfOurGroups(construct: IConstruct): construct is ApiObject {
-  return ApiObject.isApiObject(construct) && construct.apiGroup.endsWith(".cnpg.io");
+  return (
+    ApiObject.isApiObject(construct) && (construct.apiGroup.endsWith(".cnpg.io") || construct.apiGroup === ownGroup)
+  );
 }

@@ -18,7 +18,7 @@ export const protection: Readonly<Record<string, string>> = {
 export const kindsWithData: readonly string[] = ["Cluster", "ObjectStore", "Database", "DatabaseRole"];
 
 /** They need a running cluster or its tables. All else shares wave 0 with the user's Secrets and applications, or one would wait for ever. */
-const laterKinds: readonly string[] = ["Backup", "ScheduledBackup", "Publication", "Subscription"];
+const laterKinds: readonly string[] = ["Backup", "ScheduledBackup", "RestoreDrill", "Publication", "Subscription"];
 
 /** The user's annotations with those of the options. The user's own win, and their sync options are kept. */
 export function withGitOps(

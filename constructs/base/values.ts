@@ -60,6 +60,11 @@ export function formatSchedule(schedule: Schedule): string {
     : (schedule as string);
 }
 
+/** A spec whose `schedule` is text, as the API wants it. */
+export function withScheduleText(spec: { readonly schedule: Schedule }): object {
+  return typeof spec?.schedule === "object" ? { ...spec, schedule: formatSchedule(spec.schedule) } : spec;
+}
+
 export function nameOf(prop: string, reference: Reference): string {
   const name: unknown = typeof reference === "string" ? reference : reference?.name;
   if (typeof name === "string" && name !== "") return name;

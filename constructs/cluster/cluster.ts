@@ -4,6 +4,7 @@ import { cnpgApiVersion } from "../../src/api/constants.ts";
 import type { Cluster as ClusterObject } from "../../src/api/generated/cluster.ts";
 import { toDnsLabel } from "../../src/schema/checks/metadata.ts";
 import { Backup } from "../backup/backup.ts";
+import { RestoreDrill } from "../backup/restore-drill.ts";
 import { ScheduledBackup } from "../backup/scheduled-backup.ts";
 import { CustomResource, namespaceFor, pickResourceProps, type ResourceProps } from "../base/custom-resource.ts";
 import { kindsWithData } from "../base/gitops.ts";
@@ -15,12 +16,13 @@ import { Database } from "../database/database.ts";
 import { DatabaseRole } from "../database/database-role.ts";
 import { Pooler } from "../pooler/pooler.ts";
 import { Connection, type ConnectionOptions } from "./connection.ts";
-import { currentManifest } from "./facts.ts";
+import { currentManifest, drilledClusters } from "./facts.ts";
 import {
   type BackupScheduleOptions,
   backupSpec,
   type DatabaseOptions,
   databaseSpec,
+  drillSpec,
   type MemberOptions,
   type OneBackupOptions,
   type PoolerOptions,
@@ -76,6 +78,11 @@ export class Cluster extends CustomResource {
         schedule: backup.schedule ?? "0 0 0 * * *",
         immediate: backup.immediate ?? true,
       });
+    }
+    if (props.restoreDrill) {
+      const options = props.restoreDrill === true ? {} : props.restoreDrill;
+      this.#add({ kind: "RestoreDrill", type: RestoreDrill, spec: drillSpec }, "drill", options);
+      drilledClusters.add(this);
     }
     for (const [role, options] of Object.entries(props.roles ?? {})) this.addRole(role, options);
     for (const [pooler, options] of Object.entries(props.poolers ?? {})) this.addPooler(pooler, options);

@@ -9,3 +9,6 @@ export function currentManifest(cluster: Construct): ClusterObject {
   defaultBootstrap(manifest.spec);
   return manifest;
 }
+
+/** The Cluster constructs that have the `restoreDrill` prop. */
+export const drilledClusters: WeakSet<object> = new WeakSet();

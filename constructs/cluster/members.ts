@@ -5,11 +5,21 @@ import { barmanPluginName } from "../../src/api/constants.ts";
 import type { Cluster as ClusterObject } from "../../src/api/generated/cluster.ts";
 import { readClusterStores } from "../../src/barman/cluster-stores.ts";
 import type { BackupSpec } from "../backup/backup.ts";
+import type { RestoreDrillSpec } from "../backup/restore-drill.ts";
 import type { ScheduledBackupSpec } from "../backup/scheduled-backup.ts";
 import { type ResourceProps, resourceKeys } from "../base/custom-resource.ts";
 import { mergeSpecs } from "../base/merge.ts";
 import { checkOptions, type KeysOf, PropError } from "../base/prop-error.ts";
-import { formatSchedule, localName, type PartialSpec, type Reference, type Schedule } from "../base/values.ts";
+import {
+  type DurationLike,
+  formatSchedule,
+  isDuration,
+  localName,
+  millisecondsOf,
+  type PartialSpec,
+  type Reference,
+  type Schedule,
+} from "../base/values.ts";
 import type { DatabaseSpec } from "../database/database.ts";
 import type { DatabaseRole, DatabaseRoleSpec } from "../database/database-role.ts";
 import type { PoolerSpec } from "../pooler/pooler.ts";
@@ -71,6 +81,19 @@ export interface BackupScheduleOptions extends MemberOptions {
   readonly spec?: PartialSpec<ScheduledBackupSpec>;
 }
 
+export interface RestoreDrillOptions extends MemberOptions {
+  /** When to restore, in the operator's time zone. @default - Sundays at 03:00 */
+  readonly schedule?: Schedule;
+  /** Also runs as soon as there is a backup. @default true */
+  readonly immediate?: boolean;
+  /** SQL checks, each with `name`, `query` and optionally `database`, `expect` and `timeoutSeconds`. @default - only pg_amcheck */
+  readonly checks?: RestoreDrillSpec["checks"];
+  /** Time limit of a run. @default - 4 hours */
+  readonly timeout?: DurationLike;
+  /** Any other field of the API, such as `resources`. */
+  readonly spec?: PartialSpec<RestoreDrillSpec>;
+}
+
 const { name: _name, namespace: _namespace, ...commonKeys } = resourceKeys;
 const memberKeys: KeysOf<OneBackupOptions> = { ...commonKeys, objectName: true, scope: true, spec: true };
 
@@ -128,6 +151,25 @@ export function scheduleSpec(
   });
   const own = { ...memberOf(cluster), schedule: formatSchedule(options.schedule), immediate: options.immediate };
   return mergeSpecs(methodOf(cluster, options.spec?.method), options.spec, own);
+}
+
+export function drillSpec(cluster: ClusterObject, _name: string, options: RestoreDrillOptions): RestoreDrillSpec {
+  checkOptions("restoreDrill", options, {
+    keys: { ...memberKeys, schedule: true, immediate: true, checks: true, timeout: true },
+    example: "true or { schedule: Cron.daily() }",
+  });
+  const { schedule, immediate, checks, timeout } = options;
+  if (timeout !== undefined && !isDuration(timeout))
+    throw new PropError("restoreDrill.timeout", "write it like Duration.hours(2)");
+  // Throws when the cluster takes no backups.
+  methodOf(cluster, options.spec?.method);
+  return mergeSpecs({ schedule: "0 0 3 * * 0", immediate: true }, options.spec, {
+    ...memberOf(cluster),
+    schedule: schedule && formatSchedule(schedule),
+    immediate,
+    checks,
+    timeoutSeconds: timeout && Math.ceil(millisecondsOf(timeout) / 1000),
+  });
 }
 
 function memberOf(cluster: ClusterObject): object {

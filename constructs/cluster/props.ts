@@ -5,7 +5,7 @@ import type { DurationLike, PartialSpec, SizeLike } from "../base/values.ts";
 import type { ClusterImageCatalog } from "../image-catalog/cluster-image-catalog.ts";
 import type { ImageCatalog } from "../image-catalog/image-catalog.ts";
 import type { BackupOptions, RecoveryOptions } from "./archive.ts";
-import type { PoolerOptions, RoleOptions } from "./members.ts";
+import type { PoolerOptions, RestoreDrillOptions, RoleOptions } from "./members.ts";
 import type { MonitoringOptions } from "./monitoring.ts";
 import type { NetworkPolicyOptions } from "./network-policy.ts";
 import type { VolumeGrowthOptions } from "./volume-growth.ts";
@@ -68,6 +68,8 @@ export interface ClusterProps extends ResourceProps {
   readonly backup?: BackupOptions;
   /** Creates the cluster from an archive. The data is restored once, when the cluster is created. @default - an empty database */
   readonly recovery?: RecoveryOptions;
+  /** Proves on a schedule that the latest backup restores. @default false */
+  readonly restoreDrill?: boolean | RestoreDrillOptions;
   /** Roles by name; the same as calling `addRole` for each. */
   readonly roles?: Readonly<Record<string, RoleOptions>>;
   /** Poolers by name; the same as calling `addPooler` for each. */
@@ -94,6 +96,7 @@ export const clusterKeys: KeysOf<Omit<ClusterProps, keyof ResourceProps>> = {
   synchronous: true,
   backup: true,
   recovery: true,
+  restoreDrill: true,
   roles: true,
   poolers: true,
   monitoring: true,

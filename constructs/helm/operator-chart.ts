@@ -152,14 +152,19 @@ function settings(): string {
 
 /** The roles for users that CloudNativePG's chart has: an upgrade would otherwise delete them from under their bindings. */
 function userRoles(): string[] {
-  const resources = [...operatorDefinitions.map(({ spec }) => spec.names.plural), "clusters/status"].sort();
+  const plurals = (group: string): string[] =>
+    operatorDefinitions.filter(({ spec }) => spec.group === group).map(({ spec }) => spec.names.plural);
+  const resources = [...plurals("postgresql.cnpg.io"), "clusters/status"].sort();
   const role = (suffix: string, verbs: string[], into: string[]): string => {
     const labels = Object.fromEntries(into.map((it) => [`rbac.authorization.k8s.io/aggregate-to-${it}`, "true"]));
     const draft = {
       apiVersion: "rbac.authorization.k8s.io/v1",
       kind: "ClusterRole",
       metadata: { name: value(`printf "%s-${suffix}" $fullname`) },
-      rules: [{ apiGroups: ["postgresql.cnpg.io"], resources, verbs }],
+      rules: [
+        { apiGroups: ["postgresql.cnpg.io"], resources, verbs },
+        { apiGroups: ["cnpg-ts.dev"], resources: plurals("cnpg-ts.dev"), verbs },
+      ],
     };
     return renderObject(draft, names, [], `(ternary ${literal(labels)} (dict) .Values.rbac.aggregateClusterRoles)`);
   };

@@ -6,6 +6,8 @@ const alertNames = [
   "CnpgArchiveBacklog",
   "CnpgArchiveGap",
   "CnpgBackupTooOld",
+  "CnpgRestoreDrillFailed",
+  "CnpgRestoreDrillOverdue",
   "CnpgReplicationLag",
   "CnpgStandbyNotStreaming",
   "CnpgDiskLow",
@@ -24,6 +26,8 @@ export interface AlertOptions {
   readonly maxLag?: DurationLike;
   /** Free space of a volume, in percent, below which CnpgDiskLow fires; CnpgDiskAlmostFull fires at half of it. @default 20 */
   readonly minFreeDiskPercent?: number;
+  /** Makes CnpgRestoreDrillOverdue fire when no drill reports metrics. @default - whether the Cluster construct has `restoreDrill` */
+  readonly expectRestoreDrill?: boolean;
   /** Alerts to leave out, such as CnpgBackupTooOld for a cluster without backups. */
   readonly disable?: readonly AlertName[];
   /** Added to every alert, for routing in Alertmanager. */
@@ -34,6 +38,7 @@ export const alertKeys: KeysOf<AlertOptions> = {
   maxBackupAge: true,
   maxLag: true,
   minFreeDiskPercent: true,
+  expectRestoreDrill: true,
   disable: true,
   alertLabels: true,
 };
@@ -117,6 +122,12 @@ function definitions({ name, namespace }: AlertTarget, options: AlertOptions): R
     "",
     '__name__=~"(cnpg_collector|barman_cloud_cloudnative_pg_io)_last_available_backup_timestamp",',
   );
+  // These come from the operator, so their `namespace` is the operator's.
+  const ofDrills = (metric: string) =>
+    `cnpg_ts_restore_drill_${metric}{${scope && `drill_${scope}`}cnpg_cluster="${name}"}`;
+  const inDrillNamespace = (expr: string) =>
+    `max by (namespace, drill) (label_replace(${expr}, "namespace", "$1", "drill_namespace", "(.+)"))`;
+  const noDrill = options.expectRestoreDrill ? ` or absent(${ofDrills("running")})` : "";
   const pod = "{{ $labels.pod }}";
   const status = `Run: cnpg-ts status ${name} -n {{ $labels.namespace }}`;
   const disk = {
@@ -151,6 +162,19 @@ function definitions({ name, namespace }: AlertTarget, options: AlertOptions): R
       severity: "critical",
       summary: `${name} has no recent backup`,
       description: `Check the ScheduledBackup and its last Backup. ${status}`,
+    },
+    CnpgRestoreDrillFailed: {
+      expr: `${inDrillNamespace(ofDrills("last_run_failed"))} == 1`,
+      severity: "critical",
+      summary: `The last restore drill of ${name} failed`,
+      description: `Its latest backup may not be restorable. ${status}`,
+    },
+    CnpgRestoreDrillOverdue: {
+      expr: inDrillNamespace(`time() - ${ofDrills("deadline_timestamp_seconds")} > 0${noDrill}`),
+      for: "30m",
+      severity: "warning",
+      summary: `A restore drill of ${name} is overdue`,
+      description: `It cannot start, or the operator is down or not scraped. ${status}`,
     },
     CnpgReplicationLag: {
       expr: `${of("cnpg_pg_replication_lag")} > ${seconds(options.maxLag, 300)}`,

@@ -2,6 +2,7 @@ import { ApiObject, Chart } from "cdk8s";
 import { Construct } from "constructs";
 import { checkOptions, forObject } from "../base/prop-error.ts";
 import { localName, namespaceOf, type Reference } from "../base/values.ts";
+import { drilledClusters } from "../cluster/facts.ts";
 import { type AlertOptions, alertKeys, buildRules } from "./alert-rules.ts";
 
 export interface ClusterAlertsProps extends AlertOptions {
@@ -25,11 +26,12 @@ export class ClusterAlerts extends Construct {
       checkOptions("props", props, { keys, required: ["cluster"], example: "{ cluster }" });
       const namespace = props.namespace ?? namespaceOf(props.cluster) ?? Chart.of(this).namespace;
       const name = localName("cluster", props.cluster, namespace);
+      const expectRestoreDrill = props.expectRestoreDrill ?? drilledClusters.has(props.cluster as object);
       return new ApiObject(this, "Resource", {
         apiVersion: "monitoring.coreos.com/v1",
         kind: "PrometheusRule",
         metadata: { name: `${name}-alerts`, ...(namespace && { namespace }), labels: { ...props.labels } },
-        spec: { groups: [buildRules({ name, namespace }, props)] },
+        spec: { groups: [buildRules({ name, namespace }, { ...props, expectRestoreDrill })] },
       });
     });
   }

@@ -68,6 +68,8 @@ export const operatorRules: readonly Rule[] = [
   rule("snapshot.storage.k8s.io", ["volumesnapshots"], ["create", ...read, "patch"]),
   // Beyond CloudNativePG's permissions: a mistyped class fails a Backup before an instance is stopped for it.
   rule("snapshot.storage.k8s.io", ["volumesnapshotclasses"], ["get"]),
+  rule("cnpg-ts.dev", ["restoredrills"], read),
+  rule("cnpg-ts.dev", ["restoredrills/status"], ["patch"]),
 ];
 
 const edited = ["databases", "publications", "subscriptions"] as const;

@@ -77,6 +77,12 @@ export const annotations = {
   poolerDrainSeconds: "cnpg-ts.dev/poolerDrainSeconds",
   /** Ours: on a pooler pod, the parameters that PgBouncer cannot reload, so that a change replaces the pod. */
   startParameters: "cnpg-ts.dev/startParameters",
+  /** Ours: on a RestoreDrill, each new value starts one run. */
+  runRequest: "cnpg-ts.dev/runRequest",
+  /** Ours: on a drill's Job, JSON of the run that it is. */
+  drillRun: "cnpg-ts.dev/drillRun",
+  /** Ours: on a drill's pod, JSON of `DrillRequest`. */
+  drillInput: "cnpg-ts.dev/drillInput",
   /** Ours: on a Job, the generation of the Cluster that it was built from. */
   clusterGeneration: "cnpg-ts.dev/clusterGeneration",
   /** Ours: on a standby's data volume, an LSN that its primary has passed and that it could not stream. */

@@ -89,6 +89,17 @@ function addUpgrade(instance: Command): void {
   );
 }
 
+function addDrill(instance: Command): void {
+  addInstanceFlags(instance.command("drill").description("restore a backup into a throwaway instance and check it"))
+    .option("--pg-wal <folder>")
+    .requiredOption("--input <file>")
+    .option("--outcome <file>", "where to write the result", "/dev/termination-log")
+    .action(async (flags: Flags) => {
+      const { drillCommand } = await import("../instance/commands.ts");
+      await drillCommand(flags, { input: String(flags["input"]), outcome: String(flags["outcome"]) });
+    });
+}
+
 function addInstance(program: Command): void {
   const instance = program.command("instance").description("manage one PostgreSQL instance");
   addInit(instance);
@@ -113,6 +124,7 @@ function addInstance(program: Command): void {
     });
   addRestoreSnapshot(instance);
   addUpgrade(instance);
+  addDrill(instance);
   addInstanceFlags(instance.command("run").description("run the instance"))
     .option("--pprof-server", "serve profiles of this process on port 6060 of localhost")
     .option("--status-port-tls", "serve the status port over TLS")

@@ -1,4 +1,7 @@
+import { readFile, writeFile } from "node:fs/promises";
+import type { Cluster } from "../api/generated/cluster.ts";
 import { formatUpgradeReport } from "../api/major-upgrade.ts";
+import type { DrillRequest } from "../api/restore-drill.ts";
 import { parseRedoEnd } from "../plan/instance/recovery-end.ts";
 import type { PostmasterHost } from "../ports/postmaster-host.ts";
 import { DirectHost } from "../process/direct-host.ts";
@@ -42,16 +45,24 @@ export async function runCommand(flags: InstanceFlags & LogFlags): Promise<void>
   await profiled(profiler, () => runInstance(settings, openHost(settings, output), output));
 }
 
+interface JobOptions {
+  /** @default - read from the API server */
+  cluster?: Cluster;
+  /** Sees each record of PostgreSQL's log. */
+  onLog?: (line: string) => void;
+  messageLimit?: number | undefined;
+}
+
 /** Runs a bootstrap job: its PostgreSQL logs through the same pipes as an instance's. */
-async function runJob(
+async function withJobContext(
   flags: InstanceFlags & LogFlags,
-  work: (context: InstanceContext, cluster: Awaited<ReturnType<typeof waitForCluster>>) => Promise<void>,
-  messageLimit?: number,
+  work: (context: InstanceContext, cluster: Cluster) => Promise<void>,
+  options: JobOptions = {},
 ): Promise<void> {
   const settings = compileInstanceSettings(flags, process.env);
   const output = createLogOutput(flags, settings.podName);
   const context = await createInstanceContext(settings, output.logger);
-  const cluster = await waitForCluster(context);
+  const cluster = options.cluster ?? (await waitForCluster(context));
   context.state.cluster = cluster;
   await context.files.makeDirectory(context.paths.log, 0o700);
   await context.files.makeDirectory(context.paths.tmp);
@@ -61,6 +72,7 @@ async function runJob(
     logger: output.logger,
     write: (line, stream) => {
       context.state.redoEnd ??= parseRedoEnd(line);
+      options.onLog?.(line);
       return output.writeLine(line, stream);
     },
     format: output.format,
@@ -71,7 +83,7 @@ async function runJob(
     await work(context, cluster);
   } catch (error) {
     output.logger.error("The job failed", { error });
-    await writeTerminationMessage(error, undefined, messageLimit);
+    await writeTerminationMessage(error, undefined, options.messageLimit);
     throw error;
   } finally {
     stop.abort();
@@ -79,6 +91,14 @@ async function runJob(
     output.flush();
     await context.kube.close();
   }
+}
+
+async function runJob(
+  flags: InstanceFlags & LogFlags,
+  work: Parameters<typeof withJobContext>[1],
+  messageLimit?: number,
+): Promise<void> {
+  await withJobContext(flags, work, { messageLimit });
   await quitSidecars();
 }
 
@@ -145,4 +165,23 @@ export function upgradeCommand(flags: InstanceFlags & LogFlags, bindirFile: stri
     },
     messageLimit,
   );
+}
+
+/** `instance drill`. The operator deletes its Job as soon as this ends, whatever sidecars still run. */
+export async function drillCommand(
+  flags: InstanceFlags & LogFlags,
+  files: { input: string; outcome: string },
+): Promise<void> {
+  keepHeapSmall();
+  collectAtOnce();
+  const request = JSON.parse(await readFile(files.input, "utf8")) as DrillRequest;
+  const { DrillRun } = await import("./drill/drill-run.ts");
+  const run = new DrillRun(request);
+  const work = async (context: InstanceContext) => {
+    const outcome = await run.perform(context);
+    await writeFile(files.outcome, JSON.stringify(outcome));
+    if (outcome.reason) process.exitCode = 1;
+    context.logger.info(outcome.reason ? "The restore drill failed" : "The restore drill passed", { outcome });
+  };
+  await withJobContext(flags, work, { cluster: request.cluster, onLog: (line) => run.onOutput(line) });
 }

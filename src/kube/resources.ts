@@ -9,6 +9,7 @@ import type * as k8s from "../api/generated/kubernetes.ts";
 import type { ObjectStore } from "../api/generated/objectstore.ts";
 import type { Pooler } from "../api/generated/pooler.ts";
 import type { Publication } from "../api/generated/publication.ts";
+import type { RestoreDrill } from "../api/generated/restoredrill.ts";
 import type { ScheduledBackup } from "../api/generated/scheduledbackup.ts";
 import type { Subscription } from "../api/generated/subscription.ts";
 import type { VolumeSnapshot } from "../api/volume-snapshot.ts";
@@ -106,5 +107,6 @@ export const resources = {
   imageCatalogs: namespaced<ImageCatalog>(cnpg, "v1", "ImageCatalog", "imagecatalogs"),
   clusterImageCatalogs: clusterScoped<ClusterImageCatalog>(cnpg, "v1", "ClusterImageCatalog", "clusterimagecatalogs"),
   failoverQuorums: namespaced<FailoverQuorum>(cnpg, "v1", "FailoverQuorum", "failoverquorums"),
+  restoreDrills: namespaced<RestoreDrill>("cnpg-ts.dev", "v1", "RestoreDrill", "restoredrills"),
   objectStores: namespaced<ObjectStore>("barmancloud.cnpg.io", "v1", "ObjectStore", "objectstores"),
 } as const;

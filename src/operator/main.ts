@@ -21,6 +21,7 @@ import { createDemotedPrimary } from "./cluster/replica-transition.ts";
 import { RolloutSlots } from "./cluster/rollout-slots.ts";
 import { createSelectedPods } from "./cluster/selected-pods.ts";
 import { createDatabaseRolePrograms } from "./database-role/database-role-programs.ts";
+import { createDrillProgram } from "./drill/drill-program.ts";
 import { ManagerUploads } from "./instances/manager-uploads.ts";
 import { createStatusClient } from "./instances/status-client.ts";
 import { createPluginDirectory } from "./plugins/plugin-directory.ts";
@@ -208,6 +209,8 @@ export async function runOperator(options: OperatorOptions, signal: AbortSignal)
   for (const program of createDatabaseRolePrograms(roles)) groups.add("leader", program);
   const poolers = { ...roles, events, podMonitors: createKindProbe(api, resources.podMonitors, clock) };
   for (const program of createPoolerPrograms(poolers)) groups.add("leader", program);
+  const drills = { ...executor, logger, metrics, observer, plugins, watchNamespaces: settings.watchNamespaces };
+  groups.add("leader", createDrillProgram({ ...drills, api }));
   groups.add(
     "others",
     createLeadership(options, settings, () => groups.startLeaderWork(), metrics),

@@ -268,6 +268,20 @@ rules:
       - volumesnapshotclasses
     verbs:
       - get
+  - apiGroups:
+      - cnpg-ts.dev
+    resources:
+      - restoredrills
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - cnpg-ts.dev
+    resources:
+      - restoredrills/status
+    verbs:
+      - patch
 {{- end }}
 {{- if and (.Values.rbac.create) }}
 ---
@@ -914,6 +928,14 @@ rules:
       - get
       - list
       - watch
+  - apiGroups:
+      - cnpg-ts.dev
+    resources:
+      - restoredrills
+    verbs:
+      - get
+      - list
+      - watch
 {{- end }}
 {{- if and (.Values.rbac.create) }}
 ---
@@ -941,6 +963,16 @@ rules:
       - publications
       - scheduledbackups
       - subscriptions
+    verbs:
+      - create
+      - delete
+      - deletecollection
+      - patch
+      - update
+  - apiGroups:
+      - cnpg-ts.dev
+    resources:
+      - restoredrills
     verbs:
       - create
       - delete

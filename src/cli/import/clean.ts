@@ -23,7 +23,12 @@ const serverFields = [
 /** Controllers put these on an exported object. In a manifest that a person wrote, they are kept. */
 const controllerFields = ["finalizers", "ownerReferences", "generateName"];
 /** kubectl's annotation also repeats the values of a Secret. */
-const recordedAnnotations = [lastAppliedAnnotation, annotations.lastRollout, annotations.skipSnapshotsUntil];
+const recordedAnnotations = [
+  lastAppliedAnnotation,
+  annotations.lastRollout,
+  annotations.skipSnapshotsUntil,
+  annotations.runRequest,
+];
 
 export function withoutServerFields(object: Manifest): Manifest {
   const metadata = without(object.metadata, [...serverFields, ...(object.metadata.uid ? controllerFields : [])]);

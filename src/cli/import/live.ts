@@ -4,19 +4,28 @@ import { readClusterStores, storeNames } from "../../barman/cluster-stores.ts";
 import { resources } from "../../kube/resources.ts";
 import type { CrdKind } from "../../schema/crd/index.ts";
 import { listOwn } from "../cluster/own-resources.ts";
-import { getCluster, orIfAbsent, type Session } from "../cluster/session.ts";
+import { getCluster, orIfAbsent, orIfDenied, type Session } from "../cluster/session.ts";
 import type { Manifest, SourceManifest } from "../manifests/manifest.ts";
 import { withoutDefaults } from "./clean.ts";
 
 /** Kinds that name their Cluster in `spec.cluster`. A Backup is a record of the past, not configuration. */
-const dependents = ["ScheduledBackup", "Pooler", "Database", "DatabaseRole", "Publication", "Subscription"] as const;
+const dependents = [
+  "ScheduledBackup",
+  "RestoreDrill",
+  "Pooler",
+  "Database",
+  "DatabaseRole",
+  "Publication",
+  "Subscription",
+] as const;
 
 /** A Cluster, what it refers to and what refers to it, without defaults. Reads no Secret. */
 export async function readLiveCluster(session: Session, name: string): Promise<SourceManifest[]> {
   const { api, namespace } = session;
   const cluster = await getCluster(session, name);
   const list = async (kind: CrdKind, isWanted: (object: Manifest) => boolean) =>
-    (await orIfAbsent(listOwn(api, kind, namespace), [])).filter(isWanted);
+    // A role that was written for CloudNativePG's kinds does not cover drills.
+    (await (kind === "RestoreDrill" ? orIfDenied : orIfAbsent)(listOwn(api, kind, namespace), [])).filter(isWanted);
   const { imageCatalogRef, monitoring } = cluster.spec;
   const stores = storeNames(readClusterStores(cluster));
   const queries = new Set(monitoring?.customQueriesConfigMap?.map((it) => it.name));

@@ -1,7 +1,7 @@
 import { buildSamplePod } from "../../build/sample-pod.ts";
 import { checkObjects, type Finding, formatFinding } from "../../schema/check-objects.ts";
-import { isCrdKind } from "../../schema/crd/index.ts";
-import { apiVersionOf, describeObject, type Manifest, ownKind, type SourceManifest } from "./manifest.ts";
+import { apiVersionOf, isCrdKind } from "../../schema/crd/index.ts";
+import { describeObject, type Manifest, ownKind, type SourceManifest } from "./manifest.ts";
 
 export interface LocatedFinding extends Finding {
   /** `file:line`. */

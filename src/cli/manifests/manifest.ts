@@ -1,6 +1,5 @@
-import { barmanApiVersion, cnpgApiVersion } from "../../api/constants.ts";
 import type { ObjectMeta } from "../../api/generated/kubernetes.ts";
-import { type CrdKind, isCrdKind } from "../../schema/crd/index.ts";
+import { apiVersionOf, type CrdKind, isCrdKind } from "../../schema/crd/index.ts";
 
 /** Any Kubernetes object. */
 export interface Manifest {
@@ -25,10 +24,6 @@ export interface ManifestInput {
 }
 
 export const lastAppliedAnnotation = "kubectl.kubernetes.io/last-applied-configuration";
-
-export function apiVersionOf(kind: CrdKind): string {
-  return kind === "ObjectStore" ? barmanApiVersion : cnpgApiVersion;
-}
 
 /** The kind of an object that we have a CRD for. Other groups use names like Cluster and Backup too. */
 export function ownKind({ apiVersion, kind }: Manifest): CrdKind | undefined {

@@ -41,12 +41,13 @@ export async function runStatus(
 async function describeCluster(session: Session, name: string, flags: StatusFlags): Promise<string> {
   const { api, namespace, clock } = session;
   const cluster = await getCluster(session, name);
-  const [instances, backups, stores] = await Promise.all([
+  const [instances, backups, stores, drills] = await Promise.all([
     pollInstances(session, name),
     orIfDenied(api.list(resources.backups, { namespace }), []),
     orIfDenied(api.list(resources.objectStores, { namespace }), []),
+    orIfDenied(api.list(resources.restoreDrills, { namespace }), []),
   ]);
-  const facts = { cluster, instances, backups, stores, now: new Date(clock.now()) };
+  const facts = { cluster, instances, backups, stores, drills, now: new Date(clock.now()) };
   const report = buildReport(facts);
   const poolers = await readPoolers(session, name);
   const problems = [...findProblems(facts, report), ...poolerProblems(poolers, namespace)];

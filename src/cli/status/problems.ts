@@ -8,6 +8,7 @@ import { findCondition } from "../../plan/cluster/conditions.ts";
 import type { PolledInstance } from "../../plan/cluster/observed.ts";
 import { crashingContainer, isStoppedByFullDisk, startProblem } from "../../plan/cluster/pods.ts";
 import { formatBytes, plural } from "../terminal.ts";
+import type { DrillReport } from "./drills.ts";
 import type { ClusterReport, InstanceReport, StatusFacts } from "./report.ts";
 
 export interface Problem {
@@ -34,6 +35,7 @@ export function findProblems(facts: StatusFacts, report: ClusterReport): Problem
     ...conditionProblems(facts, report),
     ...facts.instances.flatMap((it, at) => instanceProblem(it, report.instances[at] as InstanceReport, report) ?? []),
     ...archiveProblems(facts, report),
+    ...report.drills.flatMap((it) => drillProblems(it, report)),
   ];
   return [...all.filter((it) => it.severity === "error"), ...all.filter((it) => it.severity === "warning")];
 }
@@ -148,6 +150,23 @@ function archiveProblems({ cluster }: StatusFacts, { name, namespace, archive, r
     problems.push(error(`Backup ${last.name} failed: ${last.error ?? "no reason given"}`, `Fix the cause. ${backUp}`));
   } else if (archive.state !== "off" && !recovery.lastBackupAt) {
     problems.push(warning("There is no base backup, so the archive cannot be restored", backUp));
+  }
+  return problems;
+}
+
+function drillProblems(drill: DrillReport, { namespace, observedAt }: ClusterReport): Problem[] {
+  const { name, phase, message, lastRun, deadline } = drill;
+  const again = `kubectl -n ${namespace} annotate --overwrite restoredrill ${name} ${annotations.runRequest}="$(date)"`;
+  const problems: Problem[] = [];
+  if (lastRun?.result === "Failed") {
+    const cause = `Restore drill ${name} failed (${lastRun.reason}): ${lastRun.message}`;
+    problems.push(error(cause, `Fix the cause, then run it again: ${again}`));
+  }
+  if (phase === "Waiting") {
+    problems.push(warning(`Restore drill ${name} cannot start: ${message}`, "It runs as soon as that is fixed"));
+  } else if (!phase || (deadline && deadline < observedAt)) {
+    const cause = `Restore drill ${name} ${phase ? "is overdue" : "has no status"}`;
+    problems.push(warning(cause, "Check that the operator runs and has RBAC for restoredrills.cnpg-ts.dev"));
   }
   return problems;
 }

@@ -1,5 +1,6 @@
 import { backupPhases } from "../../api/backup-phases.ts";
 import { formatBytes, formatDuration, formatTable, plural } from "../terminal.ts";
+import { drillRows } from "./drills.ts";
 import type { Problem } from "./problems.ts";
 import type { ClusterReport, InstanceReport } from "./report.ts";
 
@@ -22,7 +23,11 @@ export function renderStatus(
     ...formatTable([["INSTANCE", "ROLE", "STATE", "REPLICATION", "LAG", "LSN", "NODE"], ...report.instances.map(row)]),
     "",
     ...poolers,
-    ...formatTable([...archiveRows(report), ...recoveryRows(report)]),
+    ...formatTable([
+      ...archiveRows(report),
+      ...recoveryRows(report),
+      ...drillRows(report.drills, (time) => ago(report, time)),
+    ]),
     ...problems.flatMap(({ severity, cause, remedy }) => ["", `${severity.toUpperCase()}: ${cause}`, `  ${remedy}`]),
   ];
 }

@@ -4,6 +4,7 @@ import { clusterName, clusterNamespace, isReplicaCluster } from "../../api/clust
 import type { Backup } from "../../api/generated/backup.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
 import type { ObjectStore } from "../../api/generated/objectstore.ts";
+import type { RestoreDrill } from "../../api/generated/restoredrill.ts";
 import { isFenced, parseFencing } from "../../api/markers.ts";
 import type { PostgresStatus } from "../../api/pg-status.ts";
 import { readClusterStores } from "../../barman/cluster-stores.ts";
@@ -15,6 +16,7 @@ import type { PolledInstance } from "../../plan/cluster/observed.ts";
 import { formatSeconds } from "../../plan/cluster/timestamps.ts";
 import { lsnDistance } from "../../postgres/lsn.ts";
 import { archiveLocation } from "../cluster/archive-location.ts";
+import { type DrillReport, reportDrills } from "./drills.ts";
 
 export interface StatusFacts {
   cluster: Cluster;
@@ -22,6 +24,7 @@ export interface StatusFacts {
   /** Backups and ObjectStores of the namespace. */
   backups: readonly Backup[];
   stores: readonly ObjectStore[];
+  drills?: readonly RestoreDrill[];
   now: Date;
 }
 
@@ -72,6 +75,7 @@ export interface ClusterReport {
   instances: InstanceReport[];
   archive: ArchiveReport;
   recovery: RecoveryReport;
+  drills: DrillReport[];
 }
 
 export function buildReport(facts: StatusFacts): ClusterReport {
@@ -93,6 +97,7 @@ export function buildReport(facts: StatusFacts): ClusterReport {
     instances: instances.map((it) => reportInstance(cluster, it, primary)),
     archive,
     recovery: reportRecovery(facts, archive),
+    drills: reportDrills(facts.drills ?? [], clusterName(cluster)),
   };
 }
 

@@ -121,7 +121,9 @@ type Outcome = { kind: "promoted" } | { kind: "stopped"; error: Error };
 async function recoverOnce(context: InstanceContext, cluster: Cluster): Promise<Outcome> {
   const work = async (server: { pid: number | undefined }) => {
     const outcome = await waitForPromotion(context, server);
-    if (outcome.kind === "promoted") await ensureApplication(context, cluster);
+    if (outcome.kind !== "promoted") return outcome;
+    await ensureApplication(context, cluster);
+    await context.rehearsal?.inspect();
     return outcome;
   };
   try {

@@ -41,6 +41,8 @@ export class RecoveryGuard {
   readonly #waitMs: number;
   /** Files for which the recovery has resumed. */
   readonly #resumed = new Set<string>();
+  /** Segments beyond the end of a drill's replay. */
+  readonly #withheld = new Set<string>();
   #trace = new ReplayTrace();
   #check: Promise<EarlyEnd | undefined> | undefined;
   #unreachable: string | undefined;
@@ -66,6 +68,7 @@ export class RecoveryGuard {
     const label = (await files.read(`${paths.pgData}/backup_label`)) ?? "";
     this.#backupId ??= this.#target?.backupID || /^LABEL: Barman backup .* (\d{8}T\d{6})$/m.exec(label)?.[1];
     this.#start ??= /^START WAL LOCATION: .*\(file (\w{24})\)$/m.exec(label)?.[1];
+    this.#context.rehearsal?.onReplay(this.#backupId);
   }
 
   /** Answers PostgreSQL's restore_command. */
@@ -75,7 +78,8 @@ export class RecoveryGuard {
       const message = await this.#check.then((end) => end?.reason, String);
       if (message !== undefined) return { code: abortRecoveryCode, message };
     }
-    const answer = await this.#archive.restore(name, destination);
+    if (await this.#context.rehearsal?.withholds(name)) this.#withheld.add(name);
+    const answer = this.#withheld.has(name) ? { code: 1, message: "" } : await this.#archive.restore(name, destination);
     if (answer.code === 0 && (await this.#isOfAnotherMajor(name))) {
       this.#trace.note(name, false);
       return { code: 1, message: "" };
@@ -134,13 +138,15 @@ export class RecoveryGuard {
   }
 
   /** Waits for a missing file, because a live source uploads several at once. */
-  async #findEarlyEnd(reachedTarget: boolean): Promise<EarlyEnd | undefined> {
-    const { clock, logger } = this.#context;
+  async #findEarlyEnd(atStopPoint: boolean): Promise<EarlyEnd | undefined> {
+    const { clock, logger, rehearsal } = this.#context;
     const { stop, damaged } = this.#trace;
     if (!stop) return undefined;
     const followsLatest = (this.#target?.targetTLI || "latest") === "latest";
+    const reachedTarget = atStopPoint || this.#withheld.has(stop.segment);
+    const view = { stop, damaged, reachedTarget, followsLatest, lastArchived: rehearsal?.lastArchived };
     for (const endMs = clock.monotonicMs() + this.#waitMs; ; await clock.sleep(surveyPauseMs)) {
-      const end = findEarlyEnd({ stop, damaged, reachedTarget, followsLatest, survey: await this.#survey(stop) });
+      const end = findEarlyEnd({ ...view, survey: await this.#survey(stop) });
       if (end && this.#isChasing(end, stop)) return undefined;
       if (end?.kind !== "missing" || clock.monotonicMs() >= endMs) return end;
       logger.warning("Waiting for a missing WAL file", { walName: end.file, reason: end.reason });

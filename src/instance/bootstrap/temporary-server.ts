@@ -20,16 +20,20 @@ export async function withTemporaryServer<T>(
   work: (server: Pick<Postmaster, "pid">) => Promise<T>,
   options: { startLimitMs?: number } = {},
 ): Promise<T> {
-  const { logger, paths, settings } = context;
+  const { logger, paths, settings, rehearsal } = context;
   const output = logger.child({ logger: "postgres" });
   const direct = new DirectHost(
-    (pipe, line) => output.info(line, { pipe }),
+    (pipe, line) => {
+      output.info(line, { pipe });
+      rehearsal?.onOutput(line);
+    },
     () => undefined,
   );
   const extra = [
     `port=${settings.postgresPort}`,
     `unix_socket_directories=${paths.socketDir}`,
     "listen_addresses=127.0.0.1",
+    ...Object.entries(rehearsal?.serverSettings ?? {}).map(([name, value]) => `${name}=${value}`),
   ].flatMap((setting) => ["-c", setting]);
   const host: PostmasterHost = withArguments(direct, extra);
   const postmaster = new Postmaster(context, host);

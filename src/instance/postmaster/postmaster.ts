@@ -236,7 +236,8 @@ export class Postmaster {
   /** Resolves with true once the server takes connections, with false when it ended before or the signal came. */
   async waitUntilAccepting(signal?: AbortSignal): Promise<boolean> {
     while (this.#pid !== undefined && !signal?.aborted) {
-      if (/^(ready|standby)/.test(await this.#statusLine()) && (await this.isAccepting())) return true;
+      // `standby` means a recovery without hot standby, which refuses every connection and logs it.
+      if ((await this.#statusLine()) === "ready" && (await this.isAccepting())) return true;
       await this.#context.clock.sleep(startPollMs);
     }
     return false;

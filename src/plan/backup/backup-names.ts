@@ -16,7 +16,7 @@ export function scheduledBackupName(scheduledBackup: string, slot: Date): string
 }
 
 /** A text that is short enough stays as it is; of a longer one the beginning and a hash of the whole, so that two never meet. */
-function shorten(text: string, limit: number): string {
+export function shorten(text: string, limit: number): string {
   if (text.length <= limit) return text;
   const hash = createHash("sha256").update(text).digest("hex").slice(0, 8);
   return `${text.slice(0, limit - hash.length - 1).replace(/[^a-z0-9]+$/i, "")}-${hash}`;

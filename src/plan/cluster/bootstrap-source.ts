@@ -102,7 +102,7 @@ function chooseEndpointCa(cluster: Cluster, recovery: Recovery, backup: Backup |
   return { secretName: reference.name, key: reference.key, provider: store?.azureCredentials ? "azure" : "s3" };
 }
 
-function snapshotsOf(backup: Backup): SnapshotSet | undefined {
+export function snapshotsOf(backup: Backup): SnapshotSet | undefined {
   const elements = backup.status?.snapshotBackupStatus?.elements ?? [];
   const reference = (name: string): TypedLocalObjectReference => ({
     apiGroup: "snapshot.storage.k8s.io",

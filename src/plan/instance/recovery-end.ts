@@ -76,6 +76,8 @@ export interface RecoveryEndView {
   /** Replay stopped at an explicit target. */
   reachedTarget: boolean;
   followsLatest: boolean;
+  /** A segment that the source is known to have archived. */
+  lastArchived?: string | undefined;
 }
 
 /** Why a replay ended early. An `arrived` file was missing when PostgreSQL asked for it, and is there now. */
@@ -93,7 +95,7 @@ export function findEarlyEnd(view: RecoveryEndView): EarlyEnd | undefined {
   return history ?? (view.reachedTarget && !view.stop.strayed ? undefined : checkSegment(view));
 }
 
-function checkSegment({ stop, survey, damaged }: RecoveryEndView): EarlyEnd | undefined {
+function checkSegment({ stop, survey, damaged, lastArchived }: RecoveryEndView): EarlyEnd | undefined {
   const file = stop.segment;
   const damage = damaged.get(file);
   if (damage !== undefined) return { kind: "damaged", file, reason: damage };
@@ -103,7 +105,11 @@ function checkSegment({ stop, survey, damaged }: RecoveryEndView): EarlyEnd | un
   }
   const isAncestor = (parseWalSegment(file)?.timeline ?? 0) < stop.timeline;
   const later = survey.later ?? (isAncestor ? formatHistoryName(stop.timeline) : undefined);
-  if (later === undefined) return undefined;
+  if (later === undefined) {
+    if (lastArchived === undefined || positionOf(file) > positionOf(lastArchived)) return undefined;
+    const reason = `WAL segment ${file} is missing from the archive, although the primary has archived up to ${lastArchived}`;
+    return { kind: "missing", file, reason };
+  }
   const reason = `WAL segment ${file} is missing from the archive, which has later WAL (${later})`;
   return { kind: survey.present ? "arrived" : "missing", file, reason };
 }

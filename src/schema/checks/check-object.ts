@@ -1,6 +1,12 @@
-import { barmanApiVersion, cnpgApiVersion } from "../../api/constants.ts";
 import { when } from "../admission/rule.ts";
-import { applySchemaDefaults, crdKinds, evaluateCelRules, isCrdKind, validateAgainstSchema } from "../crd/index.ts";
+import {
+  apiVersionOf,
+  applySchemaDefaults,
+  crdKinds,
+  evaluateCelRules,
+  isCrdKind,
+  validateAgainstSchema,
+} from "../crd/index.ts";
 import { isObject } from "../crd/json.ts";
 import { type CheckOptions, type Problem, refusal, warning } from "./finding.ts";
 import { schemaHint } from "./hints.ts";
@@ -36,11 +42,11 @@ export function checkObject(manifest: unknown, options: CheckOptions = {}): Chec
   const text = (value: unknown): string => (typeof value === "string" ? value : "");
   const namespace = text(metadata["namespace"]);
   const identity = { group, kind, namespace: isNamespaced ? namespace : "", name: text(metadata["name"]) };
-  if (![cnpgApiVersion, barmanApiVersion].some((own) => own.startsWith(`${group}/`))) return { identity, problems: [] };
+  if (!crdKinds.some((own) => apiVersionOf(own).startsWith(`${group}/`))) return { identity, problems: [] };
   if (!isCrdKind(kind)) {
     return { identity, problems: [refusal("kind", `${group} has no kind ${kind}${didYouMean(kind, crdKinds)}`)] };
   }
-  const expected = kind === "ObjectStore" ? barmanApiVersion : cnpgApiVersion;
+  const expected = apiVersionOf(kind);
   const meta = [
     ...when(apiVersion !== expected, refusal("apiVersion", `${kind} is not in ${apiVersion}. Write "${expected}"`)),
     ...checkObjectMeta(metadata, isNamespaced),

@@ -9,6 +9,7 @@ import type { ImageCatalog } from "../../api/generated/imagecatalog.ts";
 import type { ObjectStore } from "../../api/generated/objectstore.ts";
 import type { Pooler } from "../../api/generated/pooler.ts";
 import type { Publication } from "../../api/generated/publication.ts";
+import type { RestoreDrill } from "../../api/generated/restoredrill.ts";
 import type { ScheduledBackup } from "../../api/generated/scheduledbackup.ts";
 import type { Subscription } from "../../api/generated/subscription.ts";
 import { annotations } from "../../api/labels.ts";
@@ -32,13 +33,14 @@ import {
   validateScheduledBackup,
 } from "../admission/index.ts";
 import { noEffectAdvice, objectStoreNoEffectAdvice } from "../admission/no-effect-advice.ts";
+import { validateRestoreDrill } from "../admission/restore-drill.ts";
 import { generalWarnings, validationWarnings } from "../admission/warnings.ts";
 import { type CheckOptions, type Problem, refusal, warning } from "./finding.ts";
 import { admissionHint } from "./hints.ts";
 import { parameterAdvice } from "./parameters.ts";
 import { sizeAdvice } from "./sizes.ts";
 
-/** An object of one of the twelve kinds. */
+/** An object of one of our kinds. */
 export type OwnObject =
   | Backup
   | Cluster
@@ -50,6 +52,7 @@ export type OwnObject =
   | ObjectStore
   | Pooler
   | Publication
+  | RestoreDrill
   | ScheduledBackup
   | Subscription;
 
@@ -96,6 +99,8 @@ function admissionIssues(object: OwnObject, { buildPod }: CheckOptions): FieldIs
       return validateObjectStore(object);
     case "Pooler":
       return validatePooler(object);
+    case "RestoreDrill":
+      return validateRestoreDrill(object);
     default:
       return [];
   }

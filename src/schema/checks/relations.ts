@@ -53,6 +53,7 @@ function referenceAdvice(object: OwnObject, namespace: string, all: ObjectIndex)
     case "Database":
     case "DatabaseRole":
     case "Publication":
+    case "RestoreDrill":
     case "Subscription":
       return clusterNameAdvice(object.spec.cluster.name ?? "", namespace, all);
     default:

@@ -1,6 +1,6 @@
-// What the API server makes of an object of the twelve kinds, without an API server: defaults, schema, CEL rules.
+// What the API server makes of an object of our kinds, without an API server: defaults, schema, CEL rules.
 export { evaluateCelRules } from "./cel.ts";
 export { applySchemaDefaults } from "./defaults.ts";
 export type { SchemaIssue, SchemaRule } from "./issue.ts";
-export { type CrdKind, crdKinds, isCrdKind } from "./kinds.ts";
+export { apiVersionOf, type CrdKind, crdKinds, isCrdKind } from "./kinds.ts";
 export { validateAgainstSchema } from "./validate.ts";

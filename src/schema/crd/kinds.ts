@@ -1,3 +1,5 @@
+import { barmanApiVersion, cnpgApiVersion } from "../../api/constants.ts";
+import { ownApiVersion } from "../../api/restore-drill.ts";
 import { backupSchema } from "../generated/backup.ts";
 import { clusterSchema } from "../generated/cluster.ts";
 import { clusterImageCatalogSchema } from "../generated/clusterimagecatalog.ts";
@@ -9,6 +11,7 @@ import { imageCatalogSchema } from "../generated/imagecatalog.ts";
 import { objectStoreSchema } from "../generated/objectstore.ts";
 import { poolerSchema } from "../generated/pooler.ts";
 import { publicationSchema } from "../generated/publication.ts";
+import { restoreDrillSchema } from "../generated/restoredrill.ts";
 import { scheduledBackupSchema } from "../generated/scheduledbackup.ts";
 import { subscriptionSchema } from "../generated/subscription.ts";
 import type { Schema } from "./structural-schema.ts";
@@ -24,6 +27,7 @@ const sources = {
   ObjectStore: objectStoreSchema,
   Pooler: poolerSchema,
   Publication: publicationSchema,
+  RestoreDrill: restoreDrillSchema,
   ScheduledBackup: scheduledBackupSchema,
   Subscription: subscriptionSchema,
 } as const;
@@ -37,6 +41,11 @@ export const crdKinds = Object.keys(sources) as readonly CrdKind[];
 /** Whether a kind's schema is known here. */
 export function isCrdKind(kind: string): kind is CrdKind {
   return Object.hasOwn(sources, kind);
+}
+
+export function apiVersionOf(kind: CrdKind): string {
+  if (kind === "RestoreDrill") return ownApiVersion;
+  return kind === "ObjectStore" ? barmanApiVersion : cnpgApiVersion;
 }
 
 const loaded = new Map<CrdKind, Schema>();

@@ -131,7 +131,7 @@ describe("the Helm charts", () => {
     await helm(["uninstall", "cnpg", "barman", "--namespace=databases"]);
     expect(await world.api.list(resources.deployments, { namespace: "databases" })).toEqual([]);
     const crds = await world.api.list(resources.customResourceDefinitions, {});
-    expect(crds.filter(({ metadata }) => !metadata.deletionTimestamp)).toHaveLength(12);
+    expect(crds.filter(({ metadata }) => !metadata.deletionTimestamp)).toHaveLength(13);
     expect((await scene.cluster("db")).metadata.deletionTimestamp).toBeUndefined();
   });
 });

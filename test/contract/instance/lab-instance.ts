@@ -29,6 +29,7 @@ const jobCommands = {
   pgbasebackup: "pgbasebackup",
   "full-recovery": "restore",
   "snapshot-recovery": "restoresnapshot",
+  drill: "drill",
 } as const;
 
 /** What the instances of one lab share. */

@@ -8,7 +8,10 @@ import { runCommand } from "../../../images/command.ts";
 import { prometheusProgram } from "../../support/prometheus.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "alerts-"));
-const group = alertRules({ name: "db", namespace: "shop" }, { maxBackupAge: Duration.minutes(30) });
+const group = alertRules(
+  { name: "db", namespace: "shop" },
+  { maxBackupAge: Duration.minutes(30), expectRestoreDrill: true },
+);
 let promtool: (...args: string[]) => Promise<string>;
 
 beforeAll(async () => {
@@ -23,6 +26,9 @@ const volume = (what, name = "db-1-wal") =>
   `kubelet_volume_stats_${what}_bytes{namespace="shop",persistentvolumeclaim="${name}"}`;
 const ready = (name) => pod("cnpg_collector_pg_wal_archive_status", name, ',value="ready"');
 const lastBackup = pod("cnpg_collector_last_available_backup_timestamp");
+const drill = (metric, cluster = "db", namespace = "shop") =>
+  `cnpg_ts_restore_drill_${metric}{namespace="cnpg-system",drill_namespace="${namespace}",drill="d",cnpg_cluster="${cluster}"}`;
+const deadline = drill("deadline_timestamp_seconds");
 /** One sample a minute for two hours; the rules are judged at the end. */
 const steady = (value) => `${value}+0x120`;
 const clock = "0+60x120";
@@ -44,6 +50,9 @@ const healthy = {
   [pod("cnpg_pg_replication_is_wal_receiver_up", "db-2")]: steady(1),
   [pod("cnpg_pg_replication_lag", "db-2")]: steady(299),
   [pod("cnpg_collector_replica_mode", "db-2")]: steady(0),
+  [drill("running")]: steady(0),
+  [drill("last_run_failed")]: steady(0),
+  [deadline]: steady(9000),
   [volume("available")]: steady(21),
   [volume("capacity")]: steady(100),
 };
@@ -63,6 +72,21 @@ const cases = [
     { [lastBackup]: steady(0), [pod("barman_cloud_cloudnative_pg_io_last_available_backup_timestamp")]: clock },
     [],
   ],
+  ["a failed drill", { [drill("last_run_failed")]: steady(1) }, ["CnpgRestoreDrillFailed"]],
+  ["a drill that passed again", { [drill("last_run_failed")]: "1+0x100 0+0x19" }, []],
+  [
+    "failed drills of others",
+    { [drill("last_run_failed", "db2")]: steady(1), [drill("last_run_failed", "db", "other")]: steady(1) },
+    [],
+  ],
+  ["an overdue drill", { [deadline]: steady(3600) }, ["CnpgRestoreDrillOverdue"]],
+  ["a drill that is a little late", { [deadline]: steady(6600) }, []],
+  ["a suspended drill", { [deadline]: "60 stale" }, []],
+  [
+    "an operator that is down",
+    { [drill("running")]: "0 stale", [deadline]: "9000 stale" },
+    ["CnpgRestoreDrillOverdue"],
+  ],
   ["lag", { [pod("cnpg_pg_replication_lag", "db-2")]: steady(301) }, ["CnpgReplicationLag"]],
   ["a spike of lag", { [pod("cnpg_pg_replication_lag", "db-2")]: "0+0x117 900 900 900" }, []],
   ["lag in a cluster with a longer name", { [pod("cnpg_pg_replication_lag", "db-2-1")]: steady(900) }, []],
@@ -75,7 +99,11 @@ const cases = [
   ["one long ago", { [pod("cnpg_ts_primary_suspensions_total")]: "0 1+0x119" }, []],
   ["PostgreSQL down", { [pod("cnpg_collector_up")]: steady(0) }, ["CnpgInstanceDown"]],
   ["an exporter down", { [pod("up")]: steady(0) }, ["CnpgInstanceDown"]],
-  ["no metrics", Object.fromEntries(Object.keys(healthy).map((series) => [series, "1 stale"])), ["CnpgMetricsAbsent"]],
+  [
+    "no metrics",
+    Object.fromEntries(Object.keys(healthy).map((series) => [series, "1 stale"])),
+    ["CnpgMetricsAbsent", "CnpgRestoreDrillOverdue"],
+  ],
 ];
 
 it("passes promtool's check, and each rule has a case that fires it", async () => {

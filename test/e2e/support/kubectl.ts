@@ -49,6 +49,7 @@ const kinds = {
   DatabaseRole: resources.databaseRoles,
   Publication: resources.publications,
   Subscription: resources.subscriptions,
+  "restoredrills.cnpg-ts.dev": resources.restoreDrills,
   lease: resources.leases,
   pod: resources.pods,
   pv: { group: "", version: "v1", kind: "PersistentVolume", plural: "persistentvolumes", namespaced: false },

@@ -60,10 +60,10 @@ describe("Operator", () => {
     expect(args({ profiler: true })).toContain("--pprof-server");
   });
 
-  test("carries the eleven definitions, or none when they are installed apart", () => {
+  test("carries its definitions, or none when they are installed apart", () => {
     const count = (options: OperatorOptions) =>
       synth(options).filter(({ kind }) => kind === "CustomResourceDefinition").length;
-    expect(count({})).toBe(11);
+    expect(count({})).toBe(12);
     expect(count({ crds: false })).toBe(0);
   });
 

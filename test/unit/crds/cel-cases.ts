@@ -203,6 +203,19 @@ export const celCases: readonly CelCase[] = [
   ...names,
   ...poolers,
   ...publications,
+  changed(
+    "RestoreDrill",
+    "cluster",
+    {},
+    { cluster: { name: "other" } },
+    "cluster reference is immutable after creation",
+  ),
+  bad(
+    "RestoreDrill",
+    "spec.schedule",
+    'schedule needs six fields, seconds first, like "0 0 3 * * 0", or a word like "@weekly"',
+    { schedule: "0 3 * * 0" },
+  ),
   ...roles,
   ...stores,
 ];

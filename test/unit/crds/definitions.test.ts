@@ -6,7 +6,7 @@ import type { Schema } from "../../../src/schema/crd/structural-schema.ts";
 const coreSchemas = new Set<unknown>(Object.values(core));
 
 describe("customResourceDefinitions", () => {
-  it("lists the twelve kinds by name", () => {
+  it("lists the kinds by name", () => {
     expect(customResourceDefinitions.map(({ metadata }) => metadata.name)).toEqual([
       "backups.postgresql.cnpg.io",
       "clusterimagecatalogs.postgresql.cnpg.io",
@@ -18,10 +18,11 @@ describe("customResourceDefinitions", () => {
       "objectstores.barmancloud.cnpg.io",
       "poolers.postgresql.cnpg.io",
       "publications.postgresql.cnpg.io",
+      "restoredrills.cnpg-ts.dev",
       "scheduledbackups.postgresql.cnpg.io",
       "subscriptions.postgresql.cnpg.io",
     ]);
-    expect(operatorDefinitions).toHaveLength(11);
+    expect(operatorDefinitions).toHaveLength(12);
     expect(pluginDefinitions).toHaveLength(1);
   });
 

@@ -5,7 +5,8 @@ import { digestCrd, normalizeCrd } from "../../../constructs/generate/digests.ts
 
 describe("digests of the definitions", () => {
   it("are those of the compatible definitions, which npm run check:reference writes down", () => {
-    const own = Object.fromEntries(customResourceDefinitions.map((crd) => [crd.metadata.name, digestCrd(crd)]));
+    const compatible = customResourceDefinitions.filter((crd) => crd.spec.group !== "cnpg-ts.dev");
+    const own = Object.fromEntries(compatible.map((crd) => [crd.metadata.name, digestCrd(crd)]));
     expect(own).toEqual(digests);
   });
 

@@ -1,4 +1,4 @@
-import type { CrdKind } from "../../../src/schema/crd/index.ts";
+import { apiVersionOf, type CrdKind } from "../../../src/schema/crd/index.ts";
 
 /** The smallest spec of each kind that its schema and rules accept. */
 export const minimalSpecs = {
@@ -12,6 +12,7 @@ export const minimalSpecs = {
   ObjectStore: { configuration: { destinationPath: "s3://bucket/" } },
   Pooler: { cluster: { name: "pg" }, pgbouncer: {} },
   Publication: { cluster: { name: "pg" }, dbname: "app", name: "pub", target: { allTables: true } },
+  RestoreDrill: { cluster: { name: "pg" }, schedule: "0 0 3 * * 0" },
   ScheduledBackup: { cluster: { name: "pg" }, schedule: "0 0 0 * * *" },
   Subscription: {
     cluster: { name: "pg" },
@@ -24,6 +25,5 @@ export const minimalSpecs = {
 
 /** A manifest of a kind around a spec; `undefined` for kinds without one. */
 export function manifestOf(kind: CrdKind, spec: object | undefined, name = "test"): Record<string, unknown> {
-  const group = kind === "ObjectStore" ? "barmancloud.cnpg.io" : "postgresql.cnpg.io";
-  return { apiVersion: `${group}/v1`, kind, metadata: { name }, ...(spec ? { spec } : {}) };
+  return { apiVersion: apiVersionOf(kind), kind, metadata: { name }, ...(spec ? { spec } : {}) };
 }
