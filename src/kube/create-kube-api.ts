@@ -60,15 +60,17 @@ export function createKubeApi(connection: KubeConnection, options: KubeApiOption
       clock,
     }),
   });
-  return new HttpKubeClient(requester, transport, options.pageSize ?? 500);
+  return new HttpKubeClient(requester, transport, options.pageSize ?? 500, clock);
 }
 
 class HttpKubeClient implements KubeClient {
   readonly #requester: Requester;
   readonly #transport: HttpTransport;
   readonly #pageSize: number;
+  readonly #clock: Clock;
 
-  constructor(requester: Requester, transport: HttpTransport, pageSize: number) {
+  constructor(requester: Requester, transport: HttpTransport, pageSize: number, clock: Clock) {
+    this.#clock = clock;
     this.#requester = requester;
     this.#transport = transport;
     this.#pageSize = pageSize;
@@ -197,7 +199,8 @@ class HttpKubeClient implements KubeClient {
     // The beginning of the answer is a sign of life too.
     options.onData?.();
     try {
-      for await (const { text, truncated } of readLines(body, options.onData)) {
+      const chunks = options.gatherMs ? gathered(body, options.gatherMs, this.#clock) : body;
+      for await (const { text, truncated } of readLines(chunks, options.onData)) {
         if (truncated) throw unreadable(facts.what, "ended within a line");
         yield parseWatchEvent<T>(facts, text);
       }
@@ -265,6 +268,14 @@ class HttpKubeClient implements KubeClient {
       resourceVersion,
       ...(next ? { continue: next } : {}),
     };
+  }
+}
+
+async function* gathered(body: AsyncIterable<Uint8Array>, pauseMs: number, clock: Clock): AsyncGenerator<Uint8Array> {
+  for await (const chunk of body) {
+    yield chunk;
+    // A large piece means a backlog, which must not grow.
+    if (chunk.length < 49_152) await clock.sleep(pauseMs);
   }
 }
 

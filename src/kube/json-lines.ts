@@ -25,5 +25,8 @@ export async function* readLines(
 }
 
 function decode(parts: Uint8Array[]): string {
-  return Buffer.concat(parts).toString("utf8");
+  const [first] = parts;
+  const bytes =
+    first && parts.length === 1 ? Buffer.from(first.buffer, first.byteOffset, first.length) : Buffer.concat(parts);
+  return bytes.toString("utf8");
 }

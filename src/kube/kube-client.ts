@@ -32,6 +32,8 @@ export interface WatchOptions extends ListOptions, Projection {
   timeoutSeconds: number;
   /** Called when the answer begins and for every piece of data, also when it carries no complete event. */
   onData?: () => void;
+  /** Pause after each piece of data, so that a busy watch is read in batches, in milliseconds. @default 0 */
+  gatherMs?: number;
 }
 
 /** What a store needs: single requests that are never repeated behind its back. */

@@ -165,18 +165,25 @@ async function withDeadline<T>(
 ): Promise<T> {
   if (outer?.aborted) throw neverSent(facts, outer.reason);
   const done = new AbortController();
-  const deadline = new AbortController();
+  const bound = new AbortController();
+  let isLate = false;
   clock.sleep(timeoutMs, done.signal).then(
-    () => deadline.abort(),
+    () => {
+      isLate = true;
+      bound.abort();
+    },
     () => undefined,
   );
-  const signal = outer ? AbortSignal.any([outer, deadline.signal]) : deadline.signal;
+  const follow = () => bound.abort(outer?.reason);
+  outer?.addEventListener("abort", follow);
   try {
-    return await operation(signal);
+    return await operation(bound.signal);
   } catch (error) {
     if (error instanceof KubeError) throw error;
-    throw errorFromFailure(facts, error, deadline.signal.aborted ? timeoutMs : undefined);
+    throw errorFromFailure(facts, error, isLate ? timeoutMs : undefined);
   } finally {
-    done.abort();
+    outer?.removeEventListener("abort", follow);
+    // Without a reason, each abort would build an error with a stack.
+    done.abort("done");
   }
 }

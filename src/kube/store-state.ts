@@ -1,6 +1,8 @@
 import type { KubeObject, StoreEvent } from "../ports/kube-api.ts";
 import { formatKey } from "./resource-path.ts";
 
+const nothing: readonly never[] = [];
+
 /**
  * The local copy of one kind, without any I/O: lists, watch events and own writes go in, what changed comes out. Versions of
  * one server are comparable numbers; everything here rests on never going back to an older one of the same object.
@@ -8,7 +10,8 @@ import { formatKey } from "./resource-path.ts";
 export class StoreState<T extends KubeObject> {
   readonly #objects = new Map<string, T>();
   readonly #byNamespace = new Map<string, Map<string, T>>();
-  #all: readonly T[] | undefined;
+  /** The lists that were given out and are still true, by namespace; `undefined` stands for all. */
+  readonly #lists = new Map<string | undefined, readonly T[]>();
   /** Everything up to this version of the collection is reflected; empty before the first list. */
   #seen = "";
 
@@ -24,10 +27,13 @@ export class StoreState<T extends KubeObject> {
     return this.#objects.get(formatKey(key));
   }
 
+  /** The same array until one of its objects changes, so that what is derived from it can be kept. */
   list(namespace?: string): readonly T[] {
-    if (namespace !== undefined) return [...(this.#byNamespace.get(namespace)?.values() ?? [])];
-    this.#all ??= [...this.#objects.values()];
-    return this.#all;
+    const objects = namespace === undefined ? this.#objects : this.#byNamespace.get(namespace);
+    if (!objects) return nothing;
+    const list = this.#lists.get(namespace) ?? [...objects.values()];
+    this.#lists.set(namespace, list);
+    return list;
   }
 
   /** Takes a complete list; what it lacks is gone, unless this process wrote it after the list was made. */
@@ -77,8 +83,8 @@ export class StoreState<T extends KubeObject> {
     const replaced = previous !== undefined && previous.metadata.uid !== object.metadata.uid;
     const events: StoreEvent<T>[] = replaced ? [this.#remove(previous)] : [];
     this.#objects.set(key, object);
-    this.#all = undefined;
     const { namespace } = object.metadata;
+    this.#outdateLists(namespace);
     if (namespace) {
       const siblings = this.#byNamespace.get(namespace) ?? new Map<string, T>();
       siblings.set(key, object);
@@ -89,11 +95,16 @@ export class StoreState<T extends KubeObject> {
     return events;
   }
 
+  #outdateLists(namespace: string | undefined): void {
+    this.#lists.delete(undefined);
+    this.#lists.delete(namespace);
+  }
+
   #remove(object: T): StoreEvent<T> {
     const key = keyOf(object);
     this.#objects.delete(key);
-    this.#all = undefined;
     const { namespace } = object.metadata;
+    this.#outdateLists(namespace);
     const siblings = namespace ? this.#byNamespace.get(namespace) : undefined;
     siblings?.delete(key);
     if (namespace && siblings?.size === 0) this.#byNamespace.delete(namespace);
@@ -103,10 +114,15 @@ export class StoreState<T extends KubeObject> {
 
 /** Order of two resource versions; an empty or foreign one counts as older than any number. */
 export function compareVersions(a: string, b: string): number {
-  const left = /^\d+$/.test(a) ? a.replace(/^0+(?=\d)/, "") : "";
-  const right = /^\d+$/.test(b) ? b.replace(/^0+(?=\d)/, "") : "";
+  const left = digitsOf(a);
+  const right = digitsOf(b);
   if (left.length !== right.length) return left.length - right.length;
   return left < right ? -1 : left > right ? 1 : 0;
+}
+
+function digitsOf(version: string): string {
+  if (!/^\d+$/.test(version)) return "";
+  return version.startsWith("0") ? version.replace(/^0+(?=\d)/, "") : version;
 }
 
 function keyOf(object: KubeObject): string {

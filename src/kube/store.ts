@@ -36,6 +36,8 @@ export interface StoreOptions<T extends KubeObject> {
   inactivityMs?: number;
   /** The server is asked to end a watch after this to twice this time. @default 300000 */
   watchMs?: number;
+  /** A change that closely follows another may be seen this much later, which makes a busy watch cheaper. @default 0 */
+  gatherMs?: number;
 }
 
 /** A store and the loop that keeps it current. */
@@ -52,7 +54,9 @@ export function createStore<T extends KubeObject>(
 
 /** Drops what only the server needs and what makes up a third of most objects. */
 export function dropManagedFields<T extends KubeObject>(object: T): T {
-  delete object.metadata.managedFields;
+  // After `delete`, V8 would keep the rest in a hash table of several times the size.
+  const { managedFields: _, ...metadata } = object.metadata;
+  object.metadata = metadata;
   return object;
 }
 
@@ -188,7 +192,7 @@ class WatchedStore<T extends KubeObject> implements RunnableStore<T> {
   }
 
   async #watch(signal: AbortSignal): Promise<void> {
-    const { watchMs = 300_000, inactivityMs = 150_000 } = this.#options;
+    const { watchMs = 300_000, inactivityMs = 150_000, gatherMs } = this.#options;
     const silent = new AbortController();
     const over = new AbortController();
     const watchdog = this.#giveUpWhenSilent(inactivityMs, silent, over.signal);
@@ -198,6 +202,7 @@ class WatchedStore<T extends KubeObject> implements RunnableStore<T> {
         resourceVersion: this.#state.seenVersion,
         timeoutSeconds: Math.round((watchMs * (1 + this.#random.float())) / 1000),
         onData: () => this.#heard(),
+        ...(gatherMs ? { gatherMs } : {}),
       });
       for await (const event of events) {
         if (event.type === "BOOKMARK") this.#state.applyBookmark(event.resourceVersion);

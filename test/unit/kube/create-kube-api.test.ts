@@ -294,3 +294,23 @@ describe("discovery", () => {
     await expect(api.get(resources.pods, key)).rejects.toMatchObject({ kind: "notFound" });
   });
 });
+
+describe("a watch that gathers", () => {
+  it("gives its first event at once, pauses before the next, and not while there is a backlog", async () => {
+    const clock = createFakeClock();
+    const line = (name: string, padding = 0) =>
+      Buffer.from(`${JSON.stringify({ type: "ADDED", object: { metadata: { name } } })}${" ".repeat(padding)}\n`);
+    const body = (async function* () {
+      yield* [line("a"), line("b", 60_000), line("c")];
+    })();
+    const transport = { send: async () => ({ status: 200, body }) } as unknown as HttpTransport;
+    const api = createKubeApi({ server: "https://x:6443" }, { clock, transport });
+    const times: number[] = [];
+    const read = async () => {
+      const options = { resourceVersion: "1", timeoutSeconds: 60, gatherMs: 50 };
+      for await (const _ of api.watch(resources.leases, options)) times.push(clock.monotonicMs());
+    };
+    await Promise.all([read(), clock.advance(1_000)]);
+    expect(times).toEqual([0, 50, 50]);
+  });
+});
