@@ -83,7 +83,9 @@ async function runProgram(signal: AbortSignal): Promise<void> {
     ? (await import("../kube/kubeconfig.ts")).loadKubeconfigConnection(parsed.kubeconfig)
     : loadInClusterConnection({ clock: systemClock });
   const counts = createRequestCounts();
-  const api = createKubeApi(connection, { userAgent: "cloudnative-pg", counts });
+  // The number of workers bounds the load. A tighter limit would make a failover's writes queue behind everybody's reads.
+  const limits = { requestsPerSecond: 1_000, requestBurst: 2_000, maxConnections: 64 };
+  const api = createKubeApi(connection, { userAgent: "cloudnative-pg", counts, ...limits });
   try {
     const failpoint = parseFailpoint(process.env["CNPG_TS_FAILPOINT"], (code) => process.exit(code));
     const options = {

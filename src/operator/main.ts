@@ -20,6 +20,7 @@ import { createOrphanSweep } from "./cluster/orphan-sweep.ts";
 import { createDemotedPrimary } from "./cluster/replica-transition.ts";
 import { RolloutSlots } from "./cluster/rollout-slots.ts";
 import { createSelectedPods } from "./cluster/selected-pods.ts";
+import { mayNeedPrimary, urgentWorkers } from "./cluster/urgency.ts";
 import { createDatabaseRolePrograms } from "./database-role/database-role-programs.ts";
 import { createDrillProgram } from "./drill/drill-program.ts";
 import { ManagerUploads } from "./instances/manager-uploads.ts";
@@ -89,7 +90,11 @@ export async function runOperator(options: OperatorOptions, signal: AbortSignal)
     managers: uploads,
     demoted,
   };
-  const leaseSilence = new LeaseSilence({ leases: stores.leases, clock, enqueue: (key) => queue.add(key) });
+  const leaseSilence: LeaseSilence = new LeaseSilence({
+    leases: stores.leases,
+    clock,
+    enqueue: (key) => queue.add(key),
+  });
   const observer = createClusterObserver({
     api,
     stores,
@@ -102,7 +107,12 @@ export async function runOperator(options: OperatorOptions, signal: AbortSignal)
   });
   const guard = createAdmissionGuard(facts.operator.context);
   whenClusterGone(stores.clusters, guard.forget);
-  const queue = createWorkQueue({ name: "cluster", clock, metrics: metrics.forQueue("cluster") });
+  const queue = createWorkQueue({
+    name: "cluster",
+    clock,
+    metrics: metrics.forQueue("cluster"),
+    isUrgent: (key) => mayNeedPrimary(stores, leaseSilence, key),
+  });
   const plugins = createPluginDirectory({
     api,
     source: api,
@@ -132,6 +142,7 @@ export async function runOperator(options: OperatorOptions, signal: AbortSignal)
     logger,
     clock,
     concurrency: flags.maxConcurrentReconciles,
+    urgentConcurrency: urgentWorkers,
     metrics: metrics.forController("cluster", flags.maxConcurrentReconciles),
   });
   let cachesReady = false;

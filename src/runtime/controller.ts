@@ -2,7 +2,7 @@ import type { Clock } from "../ports/clock.ts";
 import { isKubeError } from "../ports/kube-api.ts";
 import type { Logger } from "../ports/logger.ts";
 import type { Runnable } from "./runnable.ts";
-import type { WorkQueue } from "./work-queue.ts";
+import type { Lane, WorkQueue } from "./work-queue.ts";
 
 /** What a successful pass asks for. */
 export interface ReconcileResult {
@@ -44,6 +44,8 @@ export interface ControllerOptions {
   clock: Clock;
   /** Passes side by side, each on another key. @default 1 */
   concurrency?: number;
+  /** Further workers, which take only keys that the queue finds urgent. @default 0 */
+  urgentConcurrency?: number;
   /** After this time in one pass a warning is logged. @default 60000 */
   slowMs?: number;
   metrics?: ControllerMetrics;
@@ -56,8 +58,12 @@ export function createController(options: ControllerOptions): Runnable {
     async run(signal) {
       const logger = options.logger.child({ controller: options.name });
       const state = { active: 0, passes: 0, ending: new Set<string>() };
-      const workers = Array.from({ length: options.concurrency ?? 1 }, () => work(options, logger, state, signal));
-      await Promise.all(workers);
+      const workers = (lane: Lane, length: number) =>
+        Array.from({ length }, () => work(options, lane, logger, state, signal));
+      await Promise.all([
+        ...workers("ordinary", options.concurrency ?? 1),
+        ...workers("urgent", options.urgentConcurrency ?? 0),
+      ]);
       options.queue.close();
     },
   };
@@ -70,9 +76,9 @@ interface WorkerState {
   readonly ending: Set<string>;
 }
 
-async function work(options: ControllerOptions, logger: Logger, state: WorkerState, signal: AbortSignal) {
+async function work(options: ControllerOptions, lane: Lane, logger: Logger, state: WorkerState, signal: AbortSignal) {
   for (;;) {
-    const key = await options.queue.take(signal);
+    const key = await options.queue.take(signal, lane);
     if (key === undefined) return;
     options.metrics?.active(++state.active);
     try {

@@ -18,6 +18,9 @@ export interface WorkQueueMetrics {
   working(ages: () => readonly number[]): void;
 }
 
+/** Every due key waits in the `ordinary` lane, and an urgent one in the `urgent` lane too: neither kind can starve the other. */
+export type Lane = "ordinary" | "urgent";
+
 export interface AddOptions {
   /** Not to be handed out earlier than this from now. @default 0 */
   delayMs?: number;
@@ -40,7 +43,7 @@ export interface WorkQueue {
   forget(key: string): void;
   failures(key: string): number;
   /** The next due key, locked until `done`; `undefined` once the queue is closed or the signal is aborted. */
-  take(signal?: AbortSignal): Promise<string | undefined>;
+  take(signal?: AbortSignal, lane?: Lane): Promise<string | undefined>;
   done(key: string): void;
   /** No key is handed out any more; those waiting are dropped. */
   close(): void;
@@ -52,6 +55,8 @@ export interface WorkQueueOptions {
   /** @default 5 ms doubling to 1000 s */
   backoff?: BackoffOptions;
   metrics?: WorkQueueMetrics;
+  /** Asked when a key becomes due, and whenever it is added again while it waits. @default - no key is */
+  isUrgent?(key: string): boolean;
 }
 
 interface Item {
@@ -59,6 +64,12 @@ interface Item {
   readyAt: number;
   priority: number;
   order: number;
+  /** The last lane that it has entered; absent until it is due. */
+  lane?: Lane;
+}
+
+function goesFirst(a: Item, b: Item): boolean {
+  return a.priority > b.priority || (a.priority === b.priority && a.order < b.order);
 }
 
 /** Creates an empty queue. */
@@ -76,8 +87,9 @@ class KeyQueue implements WorkQueue {
   readonly #failures = new Map<string, number>();
   // Heaps may hold outdated entries (the key was re-added or taken); an entry counts only if it is the one in #items.
   readonly #delayed = new Heap<Item>((a, b) => a.readyAt < b.readyAt || (a.readyAt === b.readyAt && a.order < b.order));
-  readonly #due = new Heap<Item>((a, b) => a.priority > b.priority || (a.priority === b.priority && a.order < b.order));
-  readonly #waiters = new Set<() => void>();
+  readonly #due = { ordinary: new Heap<Item>(goesFirst), urgent: new Heap<Item>(goesFirst) };
+  readonly #waiters = { ordinary: new Set<() => void>(), urgent: new Set<() => void>() };
+  readonly #isUrgent: WorkQueueOptions["isUrgent"];
   #order = 0;
   #closed = false;
   #alarm: { at: number; cancel: AbortController } | undefined;
@@ -87,6 +99,7 @@ class KeyQueue implements WorkQueue {
     this.#clock = options.clock;
     this.#backoff = options.backoff ?? defaultQueueBackoff;
     this.#metrics = options.metrics;
+    this.#isUrgent = options.isUrgent;
     this.#metrics?.working(() => {
       const now = this.#clock.monotonicMs();
       return [...this.#working.values()].map((started) => now - started);
@@ -102,7 +115,10 @@ class KeyQueue implements WorkQueue {
     const readyAt = this.#clock.monotonicMs() + Math.max(0, options.delayMs ?? 0);
     const priority = options.priority ?? 0;
     const known = this.#items.get(key);
-    if (known && known.readyAt <= readyAt && known.priority >= priority) return;
+    if (known && known.readyAt <= readyAt && known.priority >= priority) {
+      this.#hurryIfUrgent(known);
+      return;
+    }
     const item: Item = {
       key,
       readyAt: Math.min(readyAt, known?.readyAt ?? readyAt),
@@ -132,11 +148,11 @@ class KeyQueue implements WorkQueue {
     return this.#failures.get(key) ?? 0;
   }
 
-  async take(signal?: AbortSignal): Promise<string | undefined> {
+  async take(signal?: AbortSignal, lane: Lane = "ordinary"): Promise<string | undefined> {
     while (!this.#closed && !signal?.aborted) {
-      const item = this.#next();
+      const item = this.#next(lane);
       if (item) return item.key;
-      await this.#wait(signal);
+      await this.#wait(lane, signal);
     }
     return undefined;
   }
@@ -154,18 +170,29 @@ class KeyQueue implements WorkQueue {
     this.#closed = true;
     this.#items.clear();
     this.#alarm?.cancel.abort();
-    this.#wakeAll();
+    this.#wakeAll("ordinary");
+    this.#wakeAll("urgent");
   }
 
   #schedule(item: Item): void {
     this.#delayed.push(item);
     this.#promote();
-    this.#wakeAll();
   }
 
-  #next(): Item | undefined {
+  #enter(lane: Lane, item: Item): void {
+    item.lane = lane;
+    this.#due[lane].push(item);
+    this.#wakeAll(lane);
+  }
+
+  #hurryIfUrgent(item: Item): void {
+    if (item.lane === "ordinary" && this.#isUrgent?.(item.key)) this.#enter("urgent", item);
+  }
+
+  #next(lane: Lane): Item | undefined {
     this.#promote();
-    for (let item = this.#due.pop(); item; item = this.#due.pop()) {
+    const due = this.#due[lane];
+    for (let item = due.pop(); item; item = due.pop()) {
       if (this.#items.get(item.key) !== item || this.#working.has(item.key)) continue;
       this.#items.delete(item.key);
       const now = this.#clock.monotonicMs();
@@ -184,7 +211,9 @@ class KeyQueue implements WorkQueue {
       const current = this.#items.get(item.key) === item;
       if (current && item.readyAt > now) break;
       this.#delayed.pop();
-      if (current) this.#due.push(item);
+      if (!current) continue;
+      this.#enter("ordinary", item);
+      this.#hurryIfUrgent(item);
     }
     this.#reportDepth();
     const next = this.#delayed.peek();
@@ -193,7 +222,7 @@ class KeyQueue implements WorkQueue {
 
   #reportDepth(): void {
     // The heap may hold outdated entries, so this is an upper bound that is exact when nothing was re-added.
-    this.#metrics?.depth(Math.min(this.#due.size, this.#items.size));
+    this.#metrics?.depth(Math.min(this.#due.ordinary.size, this.#items.size));
   }
 
   #setAlarm(at: number): void {
@@ -205,24 +234,23 @@ class KeyQueue implements WorkQueue {
       if (this.#alarm !== alarm) return;
       this.#alarm = undefined;
       this.#promote();
-      this.#wakeAll();
     };
     this.#clock.sleep(at - this.#clock.monotonicMs(), alarm.cancel.signal).then(ring, () => undefined);
   }
 
-  #wait(signal?: AbortSignal): Promise<void> {
+  #wait(lane: Lane, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       const wake = () => {
-        this.#waiters.delete(wake);
+        this.#waiters[lane].delete(wake);
         signal?.removeEventListener("abort", wake);
         resolve();
       };
-      this.#waiters.add(wake);
+      this.#waiters[lane].add(wake);
       signal?.addEventListener("abort", wake, { once: true });
     });
   }
 
-  #wakeAll(): void {
-    for (const wake of [...this.#waiters]) wake();
+  #wakeAll(lane: Lane): void {
+    for (const wake of [...this.#waiters[lane]]) wake();
   }
 }

@@ -192,3 +192,48 @@ describe("controller", () => {
     await setup.running;
   });
 });
+
+describe("the urgent lane", () => {
+  /** One worker in each lane; a reconcile takes 5 s. */
+  function lanes(urgent: Set<string>, result: (key: string) => { requeueAfterMs?: number } = () => ({})) {
+    const clock = createFakeClock();
+    const queue = createWorkQueue({ name: "test", clock, isUrgent: (key) => urgent.has(key) });
+    const began: string[] = [];
+    const reconcile = async (key: string) => {
+      began.push(`${key}@${clock.monotonicMs()}`);
+      await clock.sleep(5_000);
+      return result(key);
+    };
+    const options = { name: "cluster", queue, reconcile, logger: captureLogs().logger, clock, urgentConcurrency: 1 };
+    void createController(options).run(new AbortController().signal);
+    return { clock, queue, began };
+  }
+
+  it("takes a waiting key at once when it turns urgent, once, and no other", async () => {
+    const urgent = new Set<string>();
+    const { clock, queue, began } = lanes(urgent);
+    for (const key of ["a", "b", "c"]) queue.add(key);
+    await clock.advance(1_000);
+    urgent.add("c");
+    queue.add("c");
+    await clock.advance(60_000);
+    expect(began).toEqual(["a@0", "c@1000", "b@5000"]);
+  });
+
+  it("keeps a key's delay, and never gives it to two workers", async () => {
+    const { clock, queue, began } = lanes(new Set(["a"]));
+    queue.add("a", { delayMs: 200 });
+    await clock.advance(1_000);
+    queue.add("a");
+    await clock.advance(60_000);
+    expect(began).toEqual(["a@200", "a@5200"]);
+  });
+
+  it("lets no keys that stay urgent starve the others", async () => {
+    const urgent = new Set(["a", "b", "c"]);
+    const { clock, queue, began } = lanes(urgent, (key) => (urgent.has(key) ? { requeueAfterMs: 0 } : {}));
+    for (const key of [...urgent, "calm"]) queue.add(key);
+    await clock.advance(20_000);
+    expect(began.filter((it) => it.startsWith("calm"))).toHaveLength(1);
+  });
+});
