@@ -11,6 +11,7 @@ type Difference = string | null;
  * no pod of its own is replaced because another operator has taken over. @default compatible false
  */
 export function comparePodSpecs(stored: PodSpec, target: PodSpec, { compatible = false } = {}): string | null {
+  if (sameJson(stored, target)) return null;
   const before = comparableSpec(stored);
   const after = comparableSpec(target);
   const field = (name: keyof PodSpec): Difference => (sameJson(before[name], after[name]) ? null : "");

@@ -42,18 +42,35 @@ export function inspectLeaf(
     const chain = parseCertificates(text, "tls.crt");
     const mismatch = checkKey(chain[0], key, "tls.key");
     if (mismatch) return { kind: "unreadable", reason: mismatch };
-    const roots = readAuthorities(authority);
+    const roots = readCertificates(authority, "ca.crt");
     const problem = roots ? checkChain(chain, roots, usage, now) : null;
     return { kind: "present", ...certificateFacts(chain[0]), hasKey: true, ...(problem ? { problem } : {}) };
   });
 }
 
-/** The authorities in a Secret; `undefined` when they cannot be read, which its own inspection reports. */
-function readAuthorities(secret: Secret | undefined): X509Certificate[] | undefined {
-  const text = secret && secretText(secret, "ca.crt");
+/** The time around `now` in which no certificate of a leaf's chain begins or ends, so that its inspection stays the same. */
+export function steadyPeriod(
+  secret: Secret,
+  authority: Secret | undefined,
+  now: number,
+): { fromMs: number; untilMs: number } {
+  const certificates = [
+    ...(readCertificates(secret, "tls.crt") ?? []),
+    ...(readCertificates(authority, "ca.crt") ?? []),
+  ];
+  const changes = certificates.map(certificateFacts).flatMap(({ notBefore, notAfter }) => [notBefore, notAfter + 1]);
+  return {
+    fromMs: Math.max(...changes.filter((it) => it <= now)),
+    untilMs: Math.min(...changes.filter((it) => it > now)),
+  };
+}
+
+/** The certificates in a Secret; `undefined` when they cannot be read, which its own inspection reports. */
+function readCertificates(secret: Secret | undefined, key: string): X509Certificate[] | undefined {
+  const text = secret && secretText(secret, key);
   if (!text) return undefined;
   try {
-    return parseCertificates(text, "ca.crt");
+    return parseCertificates(text, key);
   } catch {
     return undefined;
   }

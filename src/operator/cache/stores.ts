@@ -29,6 +29,8 @@ export interface OperatorStoresOptions {
 
 /** A page is parsed whole before it is slimmed, and each object's annotations can hold 256 KiB. */
 const metadataPageSize = 25;
+/** Pods and Clusters come with some 15 KiB each. */
+const largePageSize = 100;
 
 /** Makes the stores and the parts of the program that fill them. */
 export function createOperatorStores(options: OperatorStoresOptions) {
@@ -40,7 +42,10 @@ export function createOperatorStores(options: OperatorStoresOptions) {
 
   function store<T extends KubeObject>(
     type: ResourceType<T>,
-    extra: Pick<StoreOptions<T>, "labelSelector" | "fieldSelector" | "pageSize" | "transform" | "metadataOnly"> = {},
+    extra: Pick<
+      StoreOptions<T>,
+      "labelSelector" | "fieldSelector" | "pageSize" | "transform" | "metadataOnly" | "gatherMs"
+    > = {},
   ): Store<T> {
     const common = { logger: options.logger, clock: options.clock, ...extra };
     if (namespaces.length === 0 || !type.namespaced) {
@@ -68,8 +73,8 @@ export function createOperatorStores(options: OperatorStoresOptions) {
 
   const ofClusters = { labelSelector: labels.cluster };
   const stores = {
-    clusters: store(resources.clusters),
-    pods: store(resources.pods, ofClusters),
+    clusters: store(resources.clusters, { pageSize: largePageSize }),
+    pods: store(resources.pods, { ...ofClusters, pageSize: largePageSize }),
     persistentVolumeClaims: store(resources.persistentVolumeClaims, ofClusters),
     jobs: store(resources.jobs, ofClusters),
     services: store(resources.services),
@@ -79,7 +84,8 @@ export function createOperatorStores(options: OperatorStoresOptions) {
     roles: store(resources.roles, ofClusters),
     roleBindings: store(resources.roleBindings, ofClusters),
     podDisruptionBudgets: store(resources.podDisruptionBudgets, ofClusters),
-    leases: store(resources.leases, ofClusters),
+    // Every primary renews its Lease every two seconds.
+    leases: store(resources.leases, { ...ofClusters, gatherMs: 50 }),
     nodes: store(resources.nodes, { transform: slimNode }),
     poolers: store(resources.poolers),
     poolerDeployments: store(resources.deployments, { labelSelector: labels.poolerName }),

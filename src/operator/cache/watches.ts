@@ -6,6 +6,7 @@ import { controllerOf, isClusterReference } from "../../build/metadata.ts";
 import { isDrained } from "../../plan/cluster/drain.ts";
 import { roleOf } from "../../plan/cluster/pods.ts";
 import type { KubeObject, Store, StoreEvent } from "../../ports/kube-api.ts";
+import { remembered } from "../../runtime/remember.ts";
 import { keyOf } from "./references.ts";
 import type { OperatorStores } from "./stores.ts";
 
@@ -100,7 +101,7 @@ function clusterByLabel(object: KubeObject): string[] {
   return name ? [`${object.metadata.namespace}/${name}`] : ownerKeys(object);
 }
 
-function usedSecrets(cluster: Cluster): Set<string> {
+const usedSecrets = remembered((cluster: Cluster): Set<string> => {
   const names = secretNames(cluster);
   return new Set([
     ...Object.values(names),
@@ -111,12 +112,12 @@ function usedSecrets(cluster: Cluster): Set<string> {
     ),
     ...[cluster.spec.backup?.barmanObjectStore?.endpointCA?.name].filter((name) => name !== undefined),
   ]);
-}
+});
 
-function usedConfigMaps(cluster: Cluster): Set<string> {
+const usedConfigMaps = remembered((cluster: Cluster): Set<string> => {
   const queries = (cluster.spec.monitoring?.customQueriesConfigMap ?? []).map((it) => it.name);
   return new Set([...queries, ...(usesDefaultQueries(cluster) ? ["cnpg-default-monitoring"] : [])]);
-}
+});
 
 function isCatalogOf(cluster: Cluster, kind: string, name: string | undefined): boolean {
   const ref = cluster.spec.imageCatalogRef;

@@ -10,7 +10,7 @@ const lookMs = 500;
 const repeatMs = 5_000;
 
 interface Known {
-  text: string;
+  lease: Lease;
   since: number;
   toldAt: number | undefined;
 }
@@ -81,8 +81,8 @@ export class LeaseSilence {
   }
 
   #look(lease: Lease): void {
-    const [cluster] = ownerKeys(lease);
-    if (cluster === undefined || !this.isSilent(lease)) return;
+    const [cluster] = this.isSilent(lease) ? ownerKeys(lease) : [];
+    if (cluster === undefined) return;
     const known = this.#note(lease);
     const now = this.#options.clock.monotonicMs();
     if (known.toldAt !== undefined && (!isHeld(lease) || now - known.toldAt < repeatMs)) return;
@@ -91,15 +91,22 @@ export class LeaseSilence {
   }
 
   #note(lease: Lease): Known {
-    const { holderIdentity, renewTime, leaseTransitions } = lease.spec ?? {};
-    const text = JSON.stringify([lease.metadata.uid, holderIdentity, renewTime, leaseTransitions]);
     const key = keyOf(lease);
     const known = this.#known.get(key);
-    if (known?.text === text) return known;
-    const fresh = { text, since: this.#options.clock.monotonicMs(), toldAt: undefined };
+    if (known && isSameRecord(known.lease, lease)) return known;
+    const fresh = { lease, since: this.#options.clock.monotonicMs(), toldAt: undefined };
     this.#known.set(key, fresh);
     return fresh;
   }
+}
+
+function isSameRecord(a: Lease, b: Lease): boolean {
+  return (
+    a.metadata.uid === b.metadata.uid &&
+    a.spec?.holderIdentity === b.spec?.holderIdentity &&
+    a.spec?.renewTime === b.spec?.renewTime &&
+    a.spec?.leaseTransitions === b.spec?.leaseTransitions
+  );
 }
 
 function isHeld(lease: Lease): boolean {

@@ -4,11 +4,11 @@ import type { Lease, ServiceAccount } from "../../api/generated/kubernetes.ts";
 import { labels } from "../../api/labels.ts";
 import { defaultMonitoringName } from "../../api/names.ts";
 import { wantsVolumeGrowth } from "../../api/volume-growth.ts";
-import type { ObservedCertificate } from "../../build/certificates.ts";
 import { ownsObject } from "../../build/metadata.ts";
+import { wantsPodMonitor } from "../../build/monitoring.ts";
 import type { LazyStore } from "../../kube/lazy-store.ts";
 import { resources } from "../../kube/resources.ts";
-import { inspectAuthority, inspectLeaf, secretText } from "../../pki/inspect.ts";
+import { secretText } from "../../pki/inspect.ts";
 import type {
   ManagerUpload,
   ObservedCluster,
@@ -20,11 +20,13 @@ import { isActivePod, isReadyPod } from "../../plan/cluster/pods.ts";
 import { planStatusLimit } from "../../plan/cluster/status-call.ts";
 import { isKubeError, type KubeApi, type KubeObject } from "../../ports/kube-api.ts";
 import { formatSelector } from "../cache/label-selector.ts";
+import { byName, relatedTo, withEntries } from "../cache/lookups.ts";
 import type { OperatorStores } from "../cache/stores.ts";
 import type { StatusClient } from "../instances/status-client.ts";
 import { readVolumeUsage } from "../instances/volume-readings.ts";
 import { lacksImageVolumes } from "./image-volumes.ts";
 import type { LeaseSilence } from "./lease-silence.ts";
+import { observeCertificates } from "./observe-certificates.ts";
 import { observeReplicaSnapshots } from "./replica-snapshots.ts";
 
 export interface ObserverOptions {
@@ -70,26 +72,27 @@ export function createClusterObserver(options: ObserverOptions): ClusterObserver
       observePodMonitor(options, cluster, signal),
       observeRecoverySnapshots(options, cluster, signal),
     ]);
-    const ownVolumes = () => stores.persistentVolumeClaims.list(namespace).filter((it) => ownsObject(cluster, it));
+    const ownVolumes = () =>
+      relatedTo(name, stores.persistentVolumeClaims.list(namespace)).filter((it) => ownsObject(cluster, it));
     const replicaSnapshots = await observeReplicaSnapshots(options, cluster, ownVolumes, signal);
-    const ofCluster = stores.pods.list(namespace).filter((it) => it.metadata.labels?.[labels.cluster] === name);
+    const ofCluster = relatedTo(name, stores.pods.list(namespace)).filter(
+      (it) => it.metadata.labels?.[labels.cluster] === name,
+    );
+    const volumes = relatedTo(name, stores.persistentVolumeClaims.list(namespace));
     return {
-      pods: sorted(ofCluster.filter((it) => ownsObject(cluster, it))),
-      jobPods: sorted(ofCluster.filter((it) => it.metadata.labels?.[labels.jobRole] !== undefined)),
-      orphanPods: sorted(ofCluster.filter((it) => isOrphan(it) && it.metadata.labels?.[labels.podRole] === "instance")),
-      orphanVolumes: sorted(
-        stores.persistentVolumeClaims
-          .list(namespace)
-          .filter((it) => isOrphan(it) && it.metadata.labels?.[labels.cluster] === name),
-      ),
-      volumes: sorted(ownVolumes()),
-      jobs: sorted(stores.jobs.list(namespace).filter((it) => ownsObject(cluster, it))),
+      pods: ofCluster.filter((it) => ownsObject(cluster, it)),
+      jobPods: ofCluster.filter((it) => it.metadata.labels?.[labels.jobRole] !== undefined),
+      orphanPods: ofCluster.filter((it) => isOrphan(it) && it.metadata.labels?.[labels.podRole] === "instance"),
+      orphanVolumes: volumes.filter((it) => isOrphan(it) && it.metadata.labels?.[labels.cluster] === name),
+      volumes: volumes.filter((it) => ownsObject(cluster, it)),
+      jobs: relatedTo(name, stores.jobs.list(namespace)).filter((it) => ownsObject(cluster, it)),
       nodes: byName(stores.nodes.list()),
       instances: [],
       secrets,
       certificates: observeCertificates(secrets, cluster, now),
       configMaps,
       services: byName(stores.services.list(namespace)),
+      relatedServices: relatedTo(name, stores.services.list(namespace)),
       serviceAccounts,
       roles: byName(stores.roles.list(namespace)),
       roleBindings: byName(stores.roleBindings.list(namespace)),
@@ -120,7 +123,9 @@ export function createClusterObserver(options: ObserverOptions): ClusterObserver
     const unchangedMs = lease && options.leaseSilence?.unchangedMs(lease);
     const secret = await stores.secrets.read({ namespace, name: secretNames(cluster).serverCa }, signal);
     const serverCa = secret ? secretText(secret, "ca.crt") : undefined;
-    const pods = stores.pods.list(namespace).filter((it) => ownsObject(cluster, it) && isActivePod(it));
+    const pods = relatedTo(clusterName(cluster), stores.pods.list(namespace)).filter(
+      (it) => ownsObject(cluster, it) && isActivePod(it),
+    );
     return Promise.all(
       pods.map(async (pod) => {
         const limitMs = planStatusLimit(pod.metadata.name ?? "", lease, unchangedMs);
@@ -166,15 +171,13 @@ async function observeServiceAccounts(
   { api, stores }: ObserverOptions,
   cluster: Cluster,
   signal: AbortSignal,
-): Promise<Map<string, ServiceAccount>> {
+): Promise<ReadonlyMap<string, ServiceAccount>> {
   const namespace = clusterNamespace(cluster);
   const accounts = byName(stores.serviceAccounts.list(namespace));
   const given = cluster.spec.serviceAccountName;
-  if (given && !accounts.has(given)) {
-    const account = await getOrUndefined(api.get(resources.serviceAccounts, { namespace, name: given }, { signal }));
-    if (account) accounts.set(given, account);
-  }
-  return accounts;
+  if (!given || accounts.has(given)) return accounts;
+  const account = await getOrUndefined(api.get(resources.serviceAccounts, { namespace, name: given }, { signal }));
+  return withEntries(accounts, new Map([[given, account]]));
 }
 
 async function observeSelectedPods(
@@ -195,14 +198,19 @@ async function observeSelectedPods(
   );
 }
 
+/** Versions of Clusters that neither want a PodMonitor nor have one. Only a reconcile of another version would make one. */
+const withoutPodMonitor = new WeakSet<Cluster>();
+
 async function observePodMonitor(
   options: ObserverOptions,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<ObservedCluster["podMonitor"]> {
   if (!(await options.podMonitors(signal))) return undefined;
+  if (withoutPodMonitor.has(cluster)) return {};
   const key = { namespace: clusterNamespace(cluster), name: clusterName(cluster) };
   const live = await getOrUndefined(options.api.get(resources.podMonitors, key, { signal }));
+  if (!wantsPodMonitor(cluster) && !(live && ownsObject(cluster, live))) withoutPodMonitor.add(cluster);
   if (!live || !ownsObject(cluster, live)) return {};
   return { object: { metadata: live.metadata, ...(live.spec ? { spec: live.spec } : {}) } };
 }
@@ -235,10 +243,10 @@ async function observeContents<T extends KubeObject>(
   namespace: string,
   names: readonly string[],
   signal: AbortSignal,
-): Promise<Map<string, T>> {
-  const whole = await Promise.all([...new Set(names)].map((name) => store.read({ namespace, name }, signal)));
-  const others = store.list(namespace).filter((it) => !names.includes(it.metadata.name ?? ""));
-  return byName([...others, ...whole.filter((it) => it !== undefined)]);
+): Promise<ReadonlyMap<string, T>> {
+  const read = async (name: string) => [name, await store.read({ namespace, name }, signal)] as const;
+  const whole = await Promise.all([...new Set(names)].map(read));
+  return withEntries(byName(store.list(namespace)), new Map(whole));
 }
 
 async function observeOperatorObjects(
@@ -264,24 +272,6 @@ async function observeOperatorObjects(
   };
 }
 
-function observeCertificates(
-  secrets: ObservedCluster["secrets"],
-  cluster: Cluster,
-  now: number,
-): Map<string, ObservedCertificate> {
-  const names = secretNames(cluster);
-  const secret = (name: string) => secrets.get(name);
-  const serverCa = secret(names.serverCa);
-  const clientCa = secret(names.clientCa);
-  return new Map<string, ObservedCertificate>([
-    [names.serverCa, inspectAuthority(serverCa)],
-    [names.clientCa, inspectAuthority(clientCa)],
-    [names.serverTls, inspectLeaf(secret(names.serverTls), serverCa, "server", now)],
-    [names.replicationTls, inspectLeaf(secret(names.replicationTls), clientCa, "client", now)],
-    [names.pooler, inspectLeaf(secret(names.pooler), clientCa, "client", now)],
-  ]);
-}
-
 /** `undefined` only where the API server says that there is no such object. */
 export async function getOrUndefined<T>(read: Promise<T>): Promise<T | undefined> {
   try {
@@ -294,12 +284,4 @@ export async function getOrUndefined<T>(read: Promise<T>): Promise<T | undefined
 
 function isOrphan(object: KubeObject): boolean {
   return (object.metadata.ownerReferences ?? []).length === 0 && !object.metadata.deletionTimestamp;
-}
-
-function byName<T extends KubeObject>(objects: readonly T[]): Map<string, T> {
-  return new Map(objects.map((it) => [it.metadata.name ?? "", it]));
-}
-
-function sorted<T extends KubeObject>(objects: readonly T[]): T[] {
-  return [...objects].sort((a, b) => ((a.metadata.name ?? "") < (b.metadata.name ?? "") ? -1 : 1));
 }

@@ -4,9 +4,20 @@ import { parseRolloutNote } from "../../api/rollout-note.ts";
 import type { RolloutSlot } from "../../plan/cluster/observed.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { KubeError, type Store } from "../../ports/kube-api.ts";
+import { remembered } from "../../runtime/remember.ts";
+import { keyOf } from "../cache/references.ts";
 
 /** How long a claim counts although its pod is still there: the deletion is on its way, in milliseconds. */
 const underWayMs = 10_000;
+
+const notedSlot = remembered((cluster: Cluster): RolloutSlot | undefined => {
+  const note = parseRolloutNote(cluster);
+  return note && { ...note, cluster: keyOf(cluster) };
+});
+
+const newestFirst = remembered((clusters: readonly Cluster[]): RolloutSlot[] =>
+  clusters.flatMap((it) => notedSlot(it) ?? []).sort((a, b) => b.atMs - a.atMs),
+);
 
 /**
  * The operator's one rollout slot. It is read off the Clusters, where each step is noted, so a restart forgets no pause; a
@@ -26,14 +37,9 @@ export class RolloutSlots {
 
   /** The last step of any cluster. */
   latest(): RolloutSlot | undefined {
-    let latest = this.#claimUnderWay();
-    for (const cluster of this.#clusters.list()) {
-      const note = parseRolloutNote(cluster);
-      if (!note || (latest && note.atMs <= latest.atMs)) continue;
-      const slot = { ...note, cluster: `${cluster.metadata.namespace ?? ""}/${cluster.metadata.name ?? ""}` };
-      if (this.#hasHappened(slot)) latest = slot;
-    }
-    return latest;
+    const claim = this.#claimUnderWay();
+    const noted = newestFirst(this.#clusters.list()).find((slot) => this.#hasHappened(slot));
+    return noted && (!claim || noted.atMs > claim.atMs) ? noted : claim;
   }
 
   /** Takes the slot for a step that begins now; refused when another one was taken after the step was planned. */

@@ -1,6 +1,3 @@
-import type { Agent as UndiciAgent } from "undici";
-import request from "undici/lib/api/api-request.js";
-import Agent from "undici/lib/dispatcher/agent.js";
 import { ports } from "../../api/constants.ts";
 import type { Pod } from "../../api/generated/kubernetes.ts";
 import { parsePause } from "../../api/pause.ts";
@@ -8,7 +5,9 @@ import type { PostgresStatus } from "../../api/pg-status.ts";
 import { parseVolumeFailure } from "../../api/volume-failure.ts";
 import type { PolledInstance } from "../../plan/cluster/observed.ts";
 import { isReadyPod, postgresContainer } from "../../plan/cluster/pods.ts";
-import { isTlsFailure, trusting } from "../../runtime/tls-trust.ts";
+import { withTimeLimit } from "../../runtime/time-limit.ts";
+import { isTlsFailure } from "../../runtime/tls-trust.ts";
+import { InstanceConnections } from "./instance-connections.ts";
 import type { OperatorIdentity } from "./operator-identity.ts";
 
 /** One request to the operator's part of an instance's interface. */
@@ -52,34 +51,12 @@ export class RefusedCallError extends Error {
   }
 }
 
-/** A client that keeps one pool of connections per server authority, so that a renewed one is used at once. */
 export function createStatusClient(options: StatusClientOptions): StatusClient {
-  const agents = new Map<string, UndiciAgent>();
-  const connectTimeoutMs = options.connectTimeoutMs ?? 2_000;
+  const connections = new InstanceConnections(options.identity, options.connectTimeoutMs ?? 2_000);
+  const usualLimitMs = options.timeoutMs ?? 5_000;
 
-  function agentFor(serverCa: string): UndiciAgent {
-    const known = agents.get(serverCa);
-    if (known) return known;
-    const agent = new Agent({
-      connections: 4,
-      keepAliveTimeout: 10_000,
-      connect: {
-        ...trusting(serverCa),
-        cert: options.identity.certificate,
-        key: options.identity.privateKey,
-        minVersion: "TLSv1.3",
-        timeout: connectTimeoutMs,
-        // Instances are reached by address, their certificate names Services: the chain alone is checked.
-        checkServerIdentity: () => undefined,
-      },
-    });
-    agents.set(serverCa, agent);
-    return agent;
-  }
-
-  const plain = new Agent({ connections: 4, keepAliveTimeout: 10_000, connect: { timeout: connectTimeoutMs } });
-
-  async function call(
+  /** The signal is the bound of the call. */
+  async function send(
     pod: Pod,
     serverCa: string | undefined,
     asked: InstanceRequest,
@@ -89,31 +66,27 @@ export function createStatusClient(options: StatusClientOptions): StatusClient {
     if (!ip) throw new Error("the pod has no address yet");
     const isTls = usesTls(pod);
     if (isTls && !serverCa) throw new Error("the server's certificate authority is not known");
-    const dispatcher = isTls && serverCa ? agentFor(serverCa) : plain;
-    const { method, timeoutMs = options.timeoutMs ?? 5_000 } = asked;
-    const url = instanceUrl(isTls ? "https" : "http", ip, asked.path);
-    const bound = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
-    const { origin, pathname: path } = new URL(url);
-    // The client's own bounds are for a status call; the signal is the bound of this one.
-    const limits = { headersTimeout: timeoutMs, bodyTimeout: timeoutMs };
-    const content = asked.body && { body: JSON.stringify(asked.body), headers: { "content-type": "application/json" } };
-    const answer = await request.call(dispatcher, { origin, path, method, signal: bound, ...limits, ...content });
-    const body = await answer.body.text();
-    if (answer.statusCode !== 200) throw new RefusedCallError(`${method} ${url} answered ${answer.statusCode}`, body);
-    return body;
+    const { method, path } = asked;
+    const exchange = { ip, serverCa: isTls ? serverCa : undefined, method, path, body: JSON.stringify(asked.body) };
+    const { statusCode, body } = await connections.send(exchange, signal);
+    if (statusCode === 200) return body;
+    throw new RefusedCallError(
+      `${method} ${instanceUrl(isTls ? "https" : "http", ip, path)} answered ${statusCode}`,
+      body,
+    );
   }
 
   async function ask(pod: Pod, serverCa: string | undefined, signal: AbortSignal): Promise<PostgresStatus> {
     const path = "/pg/status";
-    return parseStatus(await call(pod, serverCa, { method: "GET", path }, signal), `${pod.status?.podIP}${path}`);
+    return parseStatus(await send(pod, serverCa, { method: "GET", path }, signal), `${pod.status?.podIP}${path}`);
   }
 
   return {
-    async poll(pod, serverCa, signal, limitMs = options.timeoutMs ?? 5_000) {
-      const bound = AbortSignal.any([signal, AbortSignal.timeout(limitMs)]);
+    async poll(pod, serverCa, signal, limitMs = usualLimitMs) {
       const base = { name: pod.metadata.name ?? "", pod, ready: isReadyPod(pod) };
       try {
-        return { kind: "answered", ...base, status: await askTwice(() => ask(pod, serverCa, bound)) };
+        const status = await withTimeLimit(limitMs, signal, (bound) => askTwice(() => ask(pod, serverCa, bound)));
+        return { kind: "answered", ...base, status };
       } catch (error) {
         const failure = error instanceof RefusedCallError ? parseVolumeFailure(error.body) : undefined;
         if (failure) return { kind: "silent", ...base, reason: failure.error.message, volumeFailure: failure };
@@ -127,11 +100,9 @@ export function createStatusClient(options: StatusClientOptions): StatusClient {
         };
       }
     },
-    call,
-    async close() {
-      await Promise.all([plain, ...agents.values()].map((it) => it.destroy()));
-      agents.clear();
-    },
+    call: (pod, serverCa, asked, signal) =>
+      withTimeLimit(asked.timeoutMs ?? usualLimitMs, signal, (bound) => send(pod, serverCa, asked, bound)),
+    close: async () => connections.close(),
   };
 }
 
@@ -166,7 +137,7 @@ async function askTwice<T>(ask: () => Promise<T>): Promise<T> {
     return await ask();
   } catch (error) {
     const code = (error as { code?: string }).code;
-    if (code !== "UND_ERR_SOCKET" && code !== "ECONNRESET" && code !== "EPIPE") throw error;
+    if (code !== "ECONNRESET" && code !== "EPIPE") throw error;
     return ask();
   }
 }

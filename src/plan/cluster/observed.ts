@@ -131,6 +131,8 @@ export interface ObservedCluster {
   certificates: ByName<ObservedCertificate>;
   configMaps: ByName<ConfigMap>;
   services: ByName<Service>;
+  /** Those of `services` with the cluster's label or a controller of its name. @default - all of them */
+  relatedServices?: readonly Service[];
   serviceAccounts: ByName<ServiceAccount>;
   roles: ByName<Role>;
   roleBindings: ByName<RoleBinding>;

@@ -32,7 +32,8 @@ export function planServices(pass: Pass): { problems: Problem[]; wait: Wait | nu
       planChange(pass, live, service);
     }
   }
-  const owned = [...pass.observed.services.values()].filter((it) => ownsObject(pass.cluster, it));
+  const { relatedServices = [...pass.observed.services.values()] } = pass.observed;
+  const owned = relatedServices.filter((it) => ownsObject(pass.cluster, it));
   for (const name of obsoleteManagedServices(pass.cluster, owned)) {
     const live = pass.observed.services.get(name);
     if (live && !live.metadata.deletionTimestamp) planDeletion(pass, live, `service ${name} is no longer described`);

@@ -43,3 +43,20 @@ test("a reconcile reads the Secrets and ConfigMaps whose content it needs, once,
   }
   expect(secrets.get("c-app")?.metadata.resourceVersion).toMatch(/^\d+$/);
 });
+
+test("a PodMonitor is asked for once per version of a Cluster that wants none, and every time for one that does", async () => {
+  const clock = createFakeClock();
+  const api = createFakeKubeApi({ clock });
+  const { stores, signal, stop } = await startStores(api, clock);
+  onTestFinished(stop);
+  const others = { statusClient: {} as StatusClient, facts: anObservation().operator, rolloutSlot: () => undefined };
+  const observer = createClusterObserver({ api, stores, podMonitors: async () => true, ...others });
+  const get = vi.spyOn(api, "get");
+  const readsFor = async (enablePodMonitor: boolean) => {
+    get.mockClear();
+    const cluster = aCluster({ monitoring: { enablePodMonitor } });
+    for (let times = 0; times < 3; times++) expect((await observer.observe(cluster, 0, signal)).podMonitor).toEqual({});
+    return get.mock.calls.filter(([type]) => type.kind === "PodMonitor").length;
+  };
+  expect([await readsFor(false), await readsFor(true), await readsFor(false)]).toEqual([1, 3, 1]);
+});
