@@ -3,6 +3,7 @@ import { createEventSink } from "../kube/event-sink.ts";
 import { parseRightNote } from "../plan/instance/right-note.ts";
 import { findUpgradeObstacle } from "../plan/instance/upgrade-obstacle.ts";
 import type { LogSpill, PostmasterHost } from "../ports/postmaster-host.ts";
+import { sharedTick } from "../runtime/shared-tick.ts";
 import { BackupMode } from "./backup/backup-mode.ts";
 import { BackupRunner } from "./backup/backup-runner.ts";
 import { watchArchiveGaps } from "./backup/gap-watch.ts";
@@ -50,9 +51,6 @@ import { createLocalServer, localHandler } from "./web/local-server.ts";
 import { ManagerUpgrade } from "./web/manager-upgrade.ts";
 import { ProbeChecks } from "./web/probe-checks.ts";
 import { createRemoteServer, remoteHandler } from "./web/remote-server.ts";
-
-/** How often parts that follow the Cluster but do not hang on it look again. */
-const followMs = 1_000;
 
 /** Runs one instance until the container has to end (reference: instance manager §3). */
 export async function runInstance(
@@ -365,6 +363,6 @@ async function followQuerySources(
 ): Promise<void> {
   while (!signal.aborted) {
     if (context.state.cluster) await sources.refresh(signal).catch(() => undefined);
-    await context.clock.sleep(followMs, signal).catch(() => undefined);
+    await sharedTick(context.clock, signal);
   }
 }

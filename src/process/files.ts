@@ -1,6 +1,7 @@
 import { promises as fs, constants as fsConstants } from "node:fs";
 import { dirname } from "node:path";
 import type { Files } from "../ports/files.ts";
+import { readWithMode } from "./small-files.ts";
 
 function isMissing(error: unknown): boolean {
   const code = (error as NodeJS.ErrnoException | undefined)?.code;
@@ -17,9 +18,9 @@ export async function syncFolder(path: string): Promise<void> {
   }
 }
 
-async function readOrUndefined(path: string): Promise<Buffer | undefined> {
+async function readOrUndefined(path: string): Promise<{ bytes: Buffer; mode: number } | undefined> {
   try {
-    return await fs.readFile(path);
+    return await readWithMode(path);
   } catch (error) {
     if (isMissing(error)) return undefined;
     throw error;
@@ -36,9 +37,9 @@ let temporaryCounter = 0;
 async function writeAtomic(path: string, content: string | Uint8Array, mode?: number): Promise<boolean> {
   const bytes = typeof content === "string" ? Buffer.from(content, "utf8") : Buffer.from(content);
   const old = await readOrUndefined(path);
-  if (old?.equals(bytes)) {
+  if (old?.bytes.equals(bytes)) {
     // Equal content with another mode is still put right.
-    if (mode !== undefined) await setMode(path, mode);
+    if (mode !== undefined && old.mode !== mode) await fs.chmod(path, mode);
     return false;
   }
   temporaryCounter += 1;
@@ -63,7 +64,7 @@ async function writeAtomic(path: string, content: string | Uint8Array, mode?: nu
 /** File operations on the real file system. */
 export function createFiles(): Files {
   return {
-    read: async (path) => (await readOrUndefined(path))?.toString("utf8"),
+    read: async (path) => (await readOrUndefined(path))?.bytes.toString("utf8"),
     writeAtomic,
     exists: async (path) => {
       try {

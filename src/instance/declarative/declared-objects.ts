@@ -15,6 +15,7 @@ import {
 import type { EventSink } from "../../ports/event-sink.ts";
 import { isKubeError } from "../../ports/kube-api.ts";
 import { withLogFields } from "../../runtime/log-scope.ts";
+import { sharedTick } from "../../runtime/shared-tick.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import type { SecretReader } from "../kube/secret-reader.ts";
 import { passFields } from "../log/pass-fields.ts";
@@ -26,7 +27,6 @@ import { errorText } from "./server-message.ts";
 const restMs = 30_000;
 /** How long what was found as it should be rests: it takes sessions to see that. */
 const goodRestMs = 60_000;
-const lookMs = 1_000;
 /** How long after somebody else's write came between, or something stood in the way of a removal, in milliseconds. */
 const retryMs = 2_000;
 
@@ -56,9 +56,15 @@ export class DeclaredObjects {
   async #loop(signal: AbortSignal): Promise<void> {
     const { clock, state } = this.#context;
     while (!signal.aborted) {
-      if (state.cluster && (await this.#acts(state.cluster))) await this.#pass(state.cluster, signal);
-      await clock.sleep(lookMs, signal).catch(() => undefined);
+      if (state.cluster && this.#hasObjects() && (await this.#acts(state.cluster)))
+        await this.#pass(state.cluster, signal);
+      await sharedTick(clock, signal);
     }
+  }
+
+  #hasObjects(): boolean {
+    const { namespace, clusterName } = this.#context.settings;
+    return this.#kinds.some(({ store }) => store.list(namespace).some(({ spec }) => spec.cluster.name === clusterName));
   }
 
   /** Only the settled primary acts, or the designated one of a replica cluster. */

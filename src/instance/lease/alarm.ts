@@ -22,10 +22,14 @@ export class Alarm {
   async sleep(ms: number, signal: AbortSignal): Promise<void> {
     const missed = this.#missed;
     this.#missed = false;
-    if (missed) return;
+    if (missed || signal.aborted) return;
     const woken = new AbortController();
-    this.#wake = () => woken.abort();
-    await this.#clock.sleep(ms, AbortSignal.any([signal, woken.signal])).catch(() => undefined);
+    // Without a reason, each abort would build an error with a stack.
+    const wake = () => woken.abort("woken");
+    this.#wake = wake;
+    signal.addEventListener("abort", wake);
+    await this.#clock.sleep(ms, woken.signal).catch(() => undefined);
+    signal.removeEventListener("abort", wake);
     this.#wake = undefined;
   }
 

@@ -2,6 +2,7 @@ import type { Lease } from "../../api/generated/kubernetes.ts";
 import { formatMicroTime } from "../../api/micro-time.ts";
 import { type LeaseDecision, type LeaseRecord, leaseRequestLimits, planLease } from "../../plan/instance/lease.ts";
 import { isKubeError } from "../../ports/kube-api.ts";
+import { withTimeLimit } from "../../runtime/time-limit.ts";
 import type { Alarm } from "./alarm.ts";
 import { type Candidacy, primariesOf } from "./candidacy.ts";
 import { giveBack } from "./give-back.ts";
@@ -220,9 +221,9 @@ export class LeaseLoop {
     if (epoch !== this.#tenure.epoch) return;
     const now = formatMicroTime(clock.now());
     const renewal = { holder: podName, holderUID: podUid, voters, transitions, durationMs, isClaim, now };
-    const limit = AbortSignal.timeout(leaseRequestLimits(this.#tenure.timings).writeMs);
+    const { writeMs } = leaseRequestLimits(this.#tenure.timings);
     const lease = renewedLease(this.#copy.lease as Lease, renewal);
-    const written = await this.#copy.write(lease, AbortSignal.any([signal, limit]));
+    const written = await withTimeLimit(writeMs, signal, (bound) => this.#copy.write(lease, bound));
     if (isClaim && this.#tenure.relisting) {
       this.#tenure.relisting = false;
       this.#tenure.wanted = false;

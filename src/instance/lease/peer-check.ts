@@ -2,11 +2,11 @@ import { ports } from "../../api/constants.ts";
 import { healthConditionType } from "../../api/health-conditions.ts";
 import { knowsSuccessor, type PromiseRequest } from "../../plan/instance/promise.ts";
 import { votersToAsk, type WriteRight } from "../../plan/instance/right-to-write.ts";
+import { sharedTick } from "../../runtime/shared-tick.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import type { ClusterStatusWriter } from "../reconcile/cluster-status.ts";
 
 /** Times in milliseconds. */
-const lookMs = 1_000;
 const restPauseMs = 10_000;
 const answerLimitMs = 5_000;
 /** A peer that restarts misses fewer checks in a row than this. */
@@ -39,7 +39,7 @@ export class PeerCheck {
     const { clock, state, logger } = this.#options.context;
     let checkedAt = clock.monotonicMs();
     while (!signal.aborted) {
-      await clock.sleep(lookMs, signal).catch(() => undefined);
+      await sharedTick(clock, signal);
       const isSuspended = state.suspendedSinceMs !== undefined;
       if (signal.aborted || (!isSuspended && clock.monotonicMs() - checkedAt < restPauseMs)) continue;
       checkedAt = clock.monotonicMs();

@@ -5,11 +5,14 @@ import type { Logger } from "../../ports/logger.ts";
 import type { PostmasterHost } from "../../ports/postmaster-host.ts";
 import type { Lifecycle } from "../postmaster/lifecycle.ts";
 import type { Postmaster } from "../postmaster/postmaster.ts";
+import { Alarm } from "./alarm.ts";
 import type { PrimaryLease } from "./primary-lease.ts";
 import type { Suspension } from "./suspension.ts";
 
-/** Pause between looks at the right. */
+/** Pause between looks at a right whose renewal is overdue, and at a suspended PostgreSQL. */
 const lookMs = 100;
+/** Pause between looks while there is no right. */
+const idleMs = 1_000;
 /** Shortest time between the starts of two rounds. */
 const roundPauseMs = 500;
 
@@ -41,6 +44,9 @@ export interface RightKeeperOptions {
  */
 export class RightKeeper {
   readonly #options: RightKeeperOptions;
+  readonly #alarm: Alarm;
+  /** During a pause longer than the usual one: the basis of the right that it was planned for. */
+  #resting: { basis: number | undefined } | undefined;
   #asking = false;
   #askedAt = Number.NEGATIVE_INFINITY;
   #stopping = false;
@@ -49,6 +55,7 @@ export class RightKeeper {
 
   constructor(options: RightKeeperOptions) {
     this.#options = options;
+    this.#alarm = new Alarm(options.clock);
   }
 
   /** Moves the launcher's deadline with the right; without a right there is nothing to end. */
@@ -58,6 +65,7 @@ export class RightKeeper {
     const ms = isEnforced() ? deadlineOfRight(right, view) : undefined;
     if (suspension && ms !== undefined) suspension.arm(view.now, ms);
     else host.setDeadline(ms ?? 0);
+    if (this.#resting && this.#resting.basis !== right?.basis) this.#alarm.wake();
   };
 
   /** Milliseconds until the launcher's deadline for the right as it is; `undefined` = there is none. */
@@ -70,8 +78,22 @@ export class RightKeeper {
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       this.#look(signal);
-      await this.#options.clock.sleep(lookMs, signal).catch(() => undefined);
+      const pauseMs = this.#pauseMs();
+      if (pauseMs > lookMs) this.#resting = { basis: this.#options.lease.right?.basis };
+      await this.#alarm.sleep(pauseMs, signal);
+      this.#resting = undefined;
     }
+  }
+
+  /**
+   * Nothing is to be done for a right before the voters are due to be asked. Timers stand still while the machine is suspended,
+   * so only a launcher that keeps the deadline allows the longer pause.
+   */
+  #pauseMs(): number {
+    const { lease, clock, suspension } = this.#options;
+    if (!suspension || suspension.isSuspended) return lookMs;
+    if (!lease.right) return idleMs;
+    return Math.max(lookMs, lease.right.basis + lease.rightTimings.roundAfterMs - clock.monotonicMs());
   }
 
   #look(signal: AbortSignal): void {

@@ -40,6 +40,8 @@ export class RightMemory {
       const address = addressOf(voter);
       if (address) peers[voter] = address;
     }
-    return formatRightNote({ ground: right, timings: timings(), peers });
+    // Only those who are no voters yet count, so an ordinary renewal leaves the note as it is.
+    const maybeVoters = right.maybeVoters.filter((it) => !right.voters.includes(it));
+    return formatRightNote({ ground: { ...right, maybeVoters }, timings: timings(), peers });
   }
 }

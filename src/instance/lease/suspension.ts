@@ -7,6 +7,9 @@ import type { PrimaryLease } from "./primary-lease.ts";
 
 /** Pause between the signs of life that keep the launcher from killing a suspended PostgreSQL, in milliseconds. */
 const holdPauseMs = 1_000;
+/** While nothing is suspended they only fetch the launcher's clock; after the first few, this often is enough. */
+const clockPauseMs = 30_000;
+const firstHolds = 15;
 
 export interface SuspensionOptions {
   supervisor: Pick<Supervisor, "suspendAt" | "hold" | "resume" | "onFence">;
@@ -25,6 +28,7 @@ export class Suspension {
   #offsetMs = Number.NEGATIVE_INFINITY;
   #tenure = -1;
   #heldAt = Number.NEGATIVE_INFINITY;
+  #holds = 0;
   #successorSeen = false;
   #doomed = false;
 
@@ -55,7 +59,9 @@ export class Suspension {
     if (state.suspendedSinceMs === undefined || this.#tenure < 0) this.#tenure = right?.transitions ?? -1;
     const now = clock.monotonicMs();
     // Also while nothing is suspended: the answer carries the launcher's clock.
-    if (now - this.#heldAt >= holdPauseMs) {
+    const isCalm = !this.isSuspended && rightState.kind === "good" && this.#holds >= firstHolds;
+    if (now - this.#heldAt >= (isCalm ? clockPauseMs : holdPauseMs)) {
+      this.#holds += 1;
       this.#heldAt = now;
       supervisor.hold(lease.rightTimings.rightMs);
     }

@@ -1,6 +1,7 @@
 import type { VolumeReport } from "../../api/pg-status.ts";
 import { mustGiveUpVolume, planVolumeProbe, stalledMs } from "../../plan/instance/volume-probe.ts";
 import type { PostmasterHost, ProbedVolume } from "../../ports/postmaster-host.ts";
+import { sharedTick } from "../../runtime/shared-tick.ts";
 import { within } from "../../runtime/within.ts";
 import type { InstanceContext } from "../instance-context.ts";
 
@@ -14,8 +15,6 @@ export type Stake = "server" | "right" | "claim" | "recovery";
 const firstSignMs = 5_000;
 /** Pause between looks at volumes that took no writes. */
 const recoveryPauseMs = 2_000;
-/** Pause between questions to the launcher about the volumes that it probes. */
-const lookMs = 1_000;
 
 type WatchHost = Pick<PostmasterHost, "probeVolumes" | "supervisor">;
 type WatchContext = Pick<InstanceContext, "clock" | "files" | "logger" | "settings" | "state">;
@@ -76,11 +75,16 @@ export class VolumeWatch {
   /** Follows stalls until the signal comes; `onStall` is called for as long as one lasts. */
   async run(signal: AbortSignal, onStall: () => void): Promise<void> {
     const { clock, state } = this.#context;
-    while (!signal.aborted && this.#host.supervisor) {
+    /** No volume of this request to the launcher can count as stalled before then. */
+    let calm: { asked: unknown; untilMs: number } | undefined;
+    for (; !signal.aborted && this.#host.supervisor; await sharedTick(clock, signal)) {
+      const [asked, now] = [this.#asked, clock.monotonicMs()];
+      if (calm && calm.asked === asked && now < calm.untilMs) continue;
       const volumes = state.silentVolumes ? [] : await this.#host.supervisor.probedVolumes().catch(() => []);
       await this.#judge(volumes.filter((it) => it.silentMs >= stalledMs));
       if (state.stalledVolumes) onStall();
-      await clock.sleep(lookMs, signal).catch(() => undefined);
+      const silentMs = Math.max(...volumes.map((it) => it.silentMs));
+      calm = volumes.length > 0 ? { asked, untilMs: now + stalledMs - silentMs } : undefined;
     }
   }
 

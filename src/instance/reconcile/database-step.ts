@@ -19,7 +19,7 @@ import { FailoverQuorumStep } from "./failover-quorum.ts";
 import { PasswordStep } from "./passwords.ts";
 import { ensurePoolerAuth } from "./pooler-auth.ts";
 import { handlePendingRestart, reloadConfiguration } from "./reload.ts";
-import { ensureMetricsRole, ensureReplicationRole } from "./roles.ts";
+import { ensureMetricsRole, ensureReplicationRole, isMetricsRoleIntact } from "./roles.ts";
 import { reconcilePrimarySlots } from "./slots.ts";
 
 export interface DatabaseStepOptions {
@@ -180,7 +180,7 @@ export class DatabaseStep {
       this.#rolesEnsured = true;
     }
     // Whoever drops the exporter's role, or gives it more rights, gets it back as it was.
-    await ensureMetricsRole(context, signal);
+    if (!(await isMetricsRoleIntact(this.#options.sql))) await ensureMetricsRole(context, signal);
     const retry = await reconcilePrimarySlots(context, cluster, this.#options.sql);
     const managed = !isCurrent || isReplicaCluster(cluster) || (await this.#reconcileManaged(cluster, signal));
     if (isCurrent) {

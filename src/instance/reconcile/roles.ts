@@ -1,7 +1,8 @@
 import { roles } from "../../api/constants.ts";
+import type { SqlRow } from "../../ports/sql-session.ts";
 import { quoteIdentifier } from "../../postgres/identifiers.ts";
 import type { InstanceContext } from "../instance-context.ts";
-import { withSession } from "../local-sql.ts";
+import { type LocalSql, withSession } from "../local-sql.ts";
 
 /** Functions that pg_rewind calls on the source server, and what lets a standby's backup end in time. */
 const standbyFunctions = [
@@ -43,6 +44,17 @@ export async function ensureReplicationRole(context: InstanceContext, signal: Ab
   );
 }
 
+function hasMetricsAttributes(role: SqlRow): boolean {
+  const unwanted = ["rolsuper", "rolcreatedb", "rolcreaterole", "rolreplication", "rolbypassrls", "has_password"];
+  return role["rolcanlogin"] === true && role["rolinherit"] === true && !unwanted.some((it) => role[it]);
+}
+
+/** Whether the exporter's role is as it should be; asked in a session that is open anyway. */
+export async function isMetricsRoleIntact(sql: Pick<LocalSql, "query">): Promise<boolean> {
+  const [known] = await sql.query(roleFacts, [roles.metrics]);
+  return known !== undefined && hasMetricsAttributes(known) && known["monitors"] === true;
+}
+
 /** Makes sure that the metrics exporter has a role of its own with no more rights than it needs. */
 export async function ensureMetricsRole(context: InstanceContext, signal: AbortSignal): Promise<boolean> {
   const role = quoteIdentifier(roles.metrics);
@@ -52,16 +64,7 @@ export async function ensureMetricsRole(context: InstanceContext, signal: AbortS
     async (session) => {
       const [known] = await session.query(roleFacts, [roles.metrics]);
       const attributes = "LOGIN NOSUPERUSER NOCREATEDB NOCREATEROLE NOREPLICATION NOBYPASSRLS INHERIT PASSWORD NULL";
-      const good =
-        known &&
-        known["rolcanlogin"] === true &&
-        known["rolinherit"] === true &&
-        !known["rolsuper"] &&
-        !known["rolcreatedb"] &&
-        !known["rolcreaterole"] &&
-        !known["rolreplication"] &&
-        !known["rolbypassrls"] &&
-        !known["has_password"];
+      const good = known !== undefined && hasMetricsAttributes(known);
       if (good && known["monitors"] === true) return false;
       await session.query("BEGIN");
       if (!known) await session.query(`CREATE ROLE ${role} ${attributes}`);

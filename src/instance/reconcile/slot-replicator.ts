@@ -2,6 +2,7 @@ import type { Cluster } from "../../api/generated/cluster.ts";
 import { planStandbySlots, slotCopyPauseMs } from "../../plan/instance/slots.ts";
 import { compileGoPattern } from "../../postgres/go-pattern.ts";
 import { defaultSlotPrefix, slotNameOf } from "../../postgres/slots.ts";
+import { sharedTick } from "../../runtime/shared-tick.ts";
 import { usesHaSlots } from "../configuration/configuration-files.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { mightBeUnavailable } from "../instance-state.ts";
@@ -44,7 +45,7 @@ export class SlotReplicator {
     const { clock, state } = this.#context;
     let schedule = { topology: "", pauseMs: 0, dueMs: 0 };
     while (!signal.aborted) {
-      await clock.sleep(firstPauseMs, signal).catch(() => undefined);
+      await sharedTick(clock, signal);
       const { cluster } = state;
       if (signal.aborted || !cluster) continue;
       const topology = [this.#postmaster.pid, cluster.status?.currentPrimary, cluster.status?.readyInstances].join();

@@ -7,6 +7,7 @@ import { slotCopyPauseMs } from "../../plan/instance/slots.ts";
 import { parseLsn } from "../../postgres/lsn.ts";
 import { archiveSlotName } from "../../postgres/slots.ts";
 import { parseWalFileName, walSegmentStart } from "../../postgres/wal-name.ts";
+import { sharedTick } from "../../runtime/shared-tick.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { withSession } from "../local-sql.ts";
 import type { Postmaster } from "../postmaster/postmaster.ts";
@@ -25,7 +26,8 @@ export async function followArchiveSlot(
   const { clock, state, logger } = context;
   let last: { wanted: boolean; atMs: number } | undefined;
   while (!signal.aborted) {
-    await clock.sleep(tickMs, signal).catch(() => undefined);
+    const mayWant = state.cluster && archivesWal(state.cluster) && context.data.knownRole !== "primary";
+    await (mayWant ? clock.sleep(tickMs, signal).catch(() => undefined) : sharedTick(clock, signal));
     const { cluster } = state;
     if (!cluster || state.stopping) continue;
     const wanted = wantsSlot(context, cluster);

@@ -5,6 +5,7 @@ import { createBulkFiles } from "../../files/bulk-files.ts";
 import { archivesWal } from "../../plan/instance/inherited-wal.ts";
 import { ownArchive } from "../../plan/instance/wal-sources.ts";
 import { parseWalSegment } from "../../postgres/wal-name.ts";
+import { sharedTick } from "../../runtime/shared-tick.ts";
 import { within } from "../../runtime/within.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { tryArchive } from "./former-wal.ts";
@@ -90,7 +91,7 @@ export async function followFinalWal(
   const isFenced = () => state.fenced && !state.stopping && deps.isDown() && isArchiver(context);
   let refreshAtMs = 0;
   while (!signal.aborted) {
-    await clock.sleep(pauseMs, signal).catch(() => undefined);
+    await sharedTick(clock, signal);
     try {
       if (isFenced()) await drain(context, isFenced);
       const archive = state.cluster && ownArchive(state.cluster);

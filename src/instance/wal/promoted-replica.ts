@@ -9,6 +9,7 @@ import {
   formatWalSegment,
   walSegmentOfLsn,
 } from "../../postgres/wal-name.ts";
+import { sharedTick } from "../../runtime/shared-tick.ts";
 import { reportRecovery } from "../bootstrap/report-recovery.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { withSession } from "../local-sql.ts";
@@ -27,7 +28,8 @@ export async function followReplicaPromotion(
   /** The Cluster as a replica: the promoted one may no longer name its source. */
   let replica: Cluster | undefined;
   while (!signal.aborted) {
-    await clock.sleep(tickMs, signal).catch(() => undefined);
+    const isReplica = replica !== undefined || !state.cluster || isReplicaCluster(state.cluster);
+    await (isReplica ? clock.sleep(tickMs, signal).catch(() => undefined) : sharedTick(clock, signal));
     const { cluster } = state;
     if (!cluster) continue;
     if (isReplicaCluster(cluster)) replica = data.knownRole === "standby" ? cluster : undefined;

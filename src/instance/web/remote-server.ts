@@ -118,10 +118,14 @@ export function createRemoteServer(handler: HttpHandler, options: { tls: boolean
     limitBody(request);
     asked(request, response);
   });
+  let inUse = "";
   return {
     listen: (port) => listen(server, port),
     setCertificate: ({ cert, key }) => {
-      if ("setSecureContext" in server) server.setSecureContext({ cert, key, minVersion: "TLSv1.3" });
+      // A new context costs milliseconds, and ends the sessions that clients could resume.
+      if (cert + key === inUse || !("setSecureContext" in server)) return;
+      server.setSecureContext({ cert, key, minVersion: "TLSv1.3" });
+      inUse = cert + key;
     },
     close: () => close(server),
   };

@@ -47,11 +47,12 @@ function world(voters: string[], launcherAheadMs?: number) {
   } as unknown as PrimaryLease;
   const requests: string[] = [];
   const armed: number[] = [];
+  const holds: number[] = [];
   let report: (fence: FenceState) => void = () => undefined;
   const fence = (suspendedMs?: number) => ({ nowMs: clock.monotonicMs() + (launcherAheadMs ?? 0), suspendedMs });
   const supervisor = {
     suspendAt: ({ atMs }: { atMs: number }) => armed.push(atMs),
-    hold: () => undefined,
+    hold: () => holds.push(clock.monotonicMs()),
     resume: () => {
       requests.push("resume");
       report(fence());
@@ -63,8 +64,8 @@ function world(voters: string[], launcherAheadMs?: number) {
   const parts = { supervisor, lease, clock, state: createInstanceState(), logger: captureLogs().logger };
   const suspension =
     launcherAheadMs === undefined ? undefined : new Suspension({ ...parts, isStopping: () => false }, fence());
-  const write = (transitions: number) => {
-    right = rightAfterWrite({ startedAt: clock.monotonicMs(), voters, transitions });
+  const write = (transitions: number, startedAt = clock.monotonicMs()) => {
+    right = rightAfterWrite({ startedAt, voters, transitions });
     keeper.follow(right);
   };
   const keeper = new RightKeeper({
@@ -117,6 +118,7 @@ function world(voters: string[], launcherAheadMs?: number) {
     end,
     requests,
     armed,
+    holds,
     write,
     suspend: () => report(fence(0)),
   };
@@ -184,5 +186,43 @@ test("a suspended PostgreSQL is killed, not resumed, when the Lease comes back u
   write(3);
   await clock.advance(1_000);
   expect(new Set(requests)).toEqual(new Set(["SIGKILL"]));
+  await end();
+});
+
+test("beside a launcher the voters are asked 2.5 s after the start of the last renewal, and never before", async () => {
+  const { clock, facts, write, end } = world(["c-1", "c-2"], 0);
+  for (let renewals = 0; renewals < 5; renewals++) {
+    await clock.advance(2_000);
+    write(1);
+  }
+  await clock.advance(2_499);
+  expect(facts.asked).toBe(0);
+  await clock.advance(1);
+  expect(facts.asked).toBe(1);
+  await end();
+});
+
+test("a write that took long has the voters asked as soon as it is answered", async () => {
+  const { clock, facts, write, end } = world(["c-1", "c-2"], 0);
+  await clock.advance(3_500);
+  expect(facts.asked).toBe(1);
+  write(1, 500);
+  await clock.settle();
+  expect(facts.asked).toBe(2);
+  await end();
+});
+
+test("the launcher hears a sign of life each second once the right is ending, and seldom before", async () => {
+  const { clock, facts, holds, write, suspend, end } = world(["c-1", "c-2"], 0);
+  for (let renewals = 0; renewals < 60; renewals++) {
+    await clock.advance(2_000);
+    write(1);
+  }
+  expect(holds.filter((it) => it > 60_000).length).toBeLessThanOrEqual(2);
+  facts.grants = false;
+  await clock.advance(9_500);
+  suspend();
+  await clock.advance(10_000);
+  expect(holds.filter((it) => it > 129_500)).toHaveLength(10);
   await end();
 });

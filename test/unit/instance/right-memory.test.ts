@@ -27,8 +27,9 @@ test("the launcher is told of a right and of whom to ask, and again only when th
   sent[0]?.kept();
   await first;
   await memory.remember({ ...right, basis: 2_010 });
+  await memory.remember({ ...right, maybeVoters: ["c-1", "c-2", "c-3"] });
   expect(sent).toHaveLength(1);
-  const { basis: _, ...ground } = right;
+  const ground = { transitions: 2, voters: ["c-1", "c-2"], maybeVoters: ["c-3"] };
   const peers = { "c-2": { host: "10.0.0.2", port: 8000 } };
   expect(parseRightNote(sent[0]?.note ?? "")).toEqual({ ground, timings, peers });
   addresses.set("c-3", { host: "10.0.0.3", port: 8000 });

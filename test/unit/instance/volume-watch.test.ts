@@ -205,6 +205,28 @@ describe("a volume without writes", () => {
     expect(watch.report()).toEqual({ volumesWorkingMs: 0 });
   });
 
+  it.each([6_000, 7_000, 8_000, 9_000])(
+    "that begins at %i ms is noticed 5 s later, with few questions",
+    async (atMs) => {
+      const { host, watch, clock } = world();
+      let questions = 0;
+      const probedVolumes = async () => {
+        questions += 1;
+        return [{ folder: "/data", failing: false, silentMs: Math.max(0, clock.monotonicMs() - atMs) }];
+      };
+      Object.assign(host, { supervisor: { probedVolumes } });
+      await watch.stake("server", true);
+      const stop = new AbortController();
+      const stalls: number[] = [];
+      const running = watch.run(stop.signal, () => stalls.push(clock.monotonicMs() - atMs));
+      await clock.advance(atMs + 7_000);
+      stop.abort();
+      await running;
+      expect(stalls).toEqual([5_000, 6_000, 7_000]);
+      expect(questions).toBeLessThanOrEqual(6);
+    },
+  );
+
   it("keeps a standby from taking the Lease", async () => {
     const { watch } = await stall({ silentMs: 6_000 }, "c-1", "server");
     expect(await watch.silence()).toBe("writes to /data do not complete");
