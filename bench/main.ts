@@ -3,9 +3,11 @@ import { backupBench, restoreBench } from "./base/base-bench.ts";
 import { replayBench } from "./base/replay-bench.ts";
 import { createBench } from "./create.ts";
 import { gapBenches } from "./gaps.ts";
+import { idleBench } from "./idle.ts";
 import { latencyBench } from "./latency.ts";
 import { memoryBench } from "./memory.ts";
 import type { Bench } from "./report.ts";
+import { scaleBench } from "./scale/scale-bench.ts";
 import { synthBench } from "./synth.ts";
 import { walBench } from "./wal/wal-bench.ts";
 
@@ -13,10 +15,12 @@ const benches: Readonly<Record<string, Bench>> = {
   backup: backupBench,
   create: createBench,
   ...gapBenches,
+  idle: idleBench,
   latency: latencyBench,
   memory: memoryBench,
   replay: replayBench,
   restore: restoreBench,
+  scale: scaleBench,
   synth: synthBench,
   wal: walBench,
 };

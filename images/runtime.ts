@@ -33,7 +33,7 @@ export interface RuntimeOptions {
  * Options for node itself, which the launcher passes on. A small young generation keeps bursts of garbage small; the
  * middle compiler costs 3 MB of resident code and only shortens the warm-up, the optimizing one stays.
  */
-const nodeArgs = ["--max-semi-space-size=1", "--no-maglev"];
+export const nodeArgs = ["--max-semi-space-size=1", "--no-maglev"];
 
 /**
  * Assembles the runtime that the launcher starts: node, its loader and libraries, the bundled programs and their codecs.

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { renderKubeconfig } from "../pki/kubeconfig.ts";
@@ -19,6 +19,10 @@ export interface ControlPlaneOptions {
   fsync?: boolean;
   /** Further flags of kube-apiserver. */
   apiServerFlags?: readonly string[];
+  /** Must hold 10.0.0.1. @default "10.0.0.0/24" */
+  serviceSubnet?: string;
+  /** A copy of another control plane's `etcdFolder` to start from. @default - etcd starts empty */
+  etcdData?: string;
 }
 
 /** A real etcd and kube-apiserver for one test file: no nodes and no controllers. */
@@ -33,6 +37,8 @@ export interface ControlPlane {
   token: string;
   /** Folder with kubectl and kube-apiserver. */
   binDir: string;
+  /** Holds etcd's data; it can be copied while the API server is stopped. */
+  etcdFolder: string;
   /** Runs kubectl as the administrator and returns its standard output; rejects when it fails. */
   kubectl(args: readonly string[], input?: string): Promise<string>;
   /** Takes the API server away at once (SIGKILL), or after it has drained its requests (SIGTERM). */
@@ -52,9 +58,11 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
   const certificates = join(folder, "pki");
   const identity = await createControlPlaneCertificates(certificates, ["127.0.0.1", "10.0.0.1"]);
   const etcdSocket = join(folder, "etcd.sock");
+  const etcdFolder = join(folder, "etcd");
+  if (options.etcdData) cpSync(options.etcdData, etcdFolder, { recursive: true });
   const etcd = startInBackground(
     toolPath("etcd"),
-    etcdArguments({ dataFolder: join(folder, "etcd"), socket: etcdSocket, fsync: options.fsync ?? false }),
+    etcdArguments({ dataFolder: etcdFolder, socket: etcdSocket, fsync: options.fsync ?? false }),
     join(folder, "etcd.log"),
   );
   const port = await choosePort();
@@ -81,7 +89,7 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
         etcdSocket,
         bindAddress: "127.0.0.1",
         port,
-        serviceSubnet: "10.0.0.0/24",
+        serviceSubnet: options.serviceSubnet ?? "10.0.0.0/24",
         serviceAccounts: false,
       }).concat(options.apiServerFlags ?? []),
       join(folder, "kube-apiserver.log"),
@@ -119,6 +127,7 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
     adminKey: files.adminKey,
     token: identity.token,
     binDir: dirname(toolPath("kubectl")),
+    etcdFolder,
     kubectl: (args, input) =>
       run(toolPath("kubectl"), [`--kubeconfig=${kubeconfig}`, ...args], input === undefined ? {} : { input }),
     stopApiServer,

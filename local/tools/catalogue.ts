@@ -7,7 +7,7 @@ export interface GoTool {
   tags?: string;
   /** Values set at link time. */
   variables?: Record<string, string>;
-  /** Custom resource definitions that it serves: files in a Go module that it is built with. */
+  /** Custom resource definitions that it serves, or its configuration: files in a Go module that it is built with. */
   definitions?: { module: string; files: readonly string[] };
   /** How long a build takes on two cores with cold caches, for the progress line. */
   about: string;
@@ -101,7 +101,23 @@ export const testTools = [
   },
 ] as const satisfies readonly GoTool[];
 
-export const allTools = [...goTools, ...testTools] as const;
+/** Programs that benchmarks alone run. */
+const benchTools = [
+  {
+    name: "kwok",
+    module: "kwok",
+    package: "sigs.k8s.io/kwok/cmd/kwok",
+    definitions: {
+      module: "sigs.k8s.io/kwok",
+      files: ["node/fast/node-initialize", "pod/fast/pod-ready", "pod/fast/pod-delete"].map(
+        (stage) => `kustomize/stage/${stage}.yaml`,
+      ),
+    },
+    about: "about 20 s",
+  },
+] as const satisfies readonly GoTool[];
+
+export const allTools = [...goTools, ...testTools, ...benchTools] as const;
 
 export type GoToolName = (typeof allTools)[number]["name"];
 
