@@ -12011,7 +12011,7 @@ spec:
           resources:
             limits:
               cpu: "1"
-              memory: 256Mi
+              memory: 512Mi
             requests:
               cpu: 100m
               memory: 100Mi

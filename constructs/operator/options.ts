@@ -36,7 +36,7 @@ export interface OperatorOptions extends ImageSource, ProgramPodOptions, Install
   /** Writes the custom resource definitions. @default true */
   readonly crds?: boolean;
   readonly security?: ProgramSecurity;
-  /** @default requests 100m CPU and 100Mi memory, limits 1 CPU and 256Mi */
+  /** @default requests 100m CPU and 100Mi memory, limits 1 CPU and 512Mi */
   readonly resources?: ProgramResources;
 }
 
@@ -87,7 +87,7 @@ export function compileOperatorOptions(options: OperatorOptions): CompiledOperat
     security: compileSecurity(options.security),
     resources: options.resources ?? {
       requests: { cpu: "100m", memory: "100Mi" },
-      limits: { cpu: "1", memory: "256Mi" },
+      limits: { cpu: "1", memory: "512Mi" },
     },
   };
 }

@@ -803,7 +803,7 @@ spec:
               scheme: HTTPS
             periodSeconds: 5
             timeoutSeconds: 5
-          resources: {{ .Values.resources | default (fromJson `{"limits":{"cpu":"1","memory":"256Mi"},"requests":{"cpu":"100m","memory":"100Mi"}}`) | toJson }}
+          resources: {{ .Values.resources | default (fromJson `{"limits":{"cpu":"1","memory":"512Mi"},"requests":{"cpu":"100m","memory":"100Mi"}}`) | toJson }}
           {{- with .Values.containerSecurityContext }}
           securityContext: {{ toJson . }}
           {{- end }}
