@@ -12,7 +12,18 @@ function copyMarker(context: InstanceContext): string {
  * before it is whole; what it wrote comes from the archive again.
  */
 export async function markCopy(context: InstanceContext, kind: "copy" | "recovery" = "copy"): Promise<void> {
-  await context.files.writeAtomic(copyMarker(context), kind === "copy" ? "" : kind, 0o600);
+  const ofCopy = kind === "copy" && (await areTablespacesEmpty(context)) ? withTablespaces : "";
+  await context.files.writeAtomic(copyMarker(context), kind === "copy" ? ofCopy : kind, 0o600);
+}
+
+/** Content of the marker when the tablespaces were empty at the start, so that all they hold is the copy's. */
+const withTablespaces = "tablespaces";
+
+async function areTablespacesEmpty({ files, settings }: InstanceContext): Promise<boolean> {
+  for (const name of await files.list(settings.tablespaces)) {
+    if ((await files.list(`${settings.tablespaces}/${name}/data`)).length > 0) return false;
+  }
+  return true;
 }
 
 /** The copy is whole: from here on it is data. */
@@ -57,19 +68,22 @@ export async function clearTarget(context: InstanceContext): Promise<void> {
     started: !isRecovery && (await files.exists(`${paths.pgData}/postmaster.opts`)),
     now: clock.now(),
   });
+  const isKept = plan.data.kind === "rename";
+  // Data that is kept needs its tablespaces, also if this attempt ends right after it was put aside.
+  if (marker === withTablespaces && isKept) await files.writeAtomic(copyMarker(context), "", 0o600);
   await carryOut(context, paths.pgData, plan.data);
   if (walFolder !== undefined) await carryOut(context, walFolder, plan.wal);
-  if (isRecovery) await clearTablespaces(context);
+  if (isRecovery || (marker === withTablespaces && !isKept)) await clearTablespaces(context);
   await unmarkCopy(context);
 }
 
-/** A restore wants the folders of tablespaces empty too. */
+/** A restore or a clone wants the folders of tablespaces empty too. */
 async function clearTablespaces({ files, settings, logger }: InstanceContext): Promise<void> {
   if (!(await files.exists(settings.tablespaces))) return;
   for (const name of await files.list(settings.tablespaces)) {
     const folder = `${settings.tablespaces}/${name}/data`;
     if (!(await files.exists(folder))) continue;
-    logger.info("Removing what a failed recovery left in a tablespace", { folder });
+    logger.info("Removing what a failed attempt left in a tablespace", { folder });
     await files.remove(folder, { recursive: true });
   }
 }

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { clearTarget } from "../../../src/instance/bootstrap/target-folder.ts";
+import { clearTarget, markCopy } from "../../../src/instance/bootstrap/target-folder.ts";
 import { DataFolder } from "../../../src/instance/data/data-folder.ts";
 import type { InstanceContext } from "../../../src/instance/instance-context.ts";
 import { createFiles } from "../../../src/process/files.ts";
@@ -27,15 +27,15 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
 /** Puts a pg_controldata in the path, runs the step and tells what stays in the volumes. */
-async function clear(script: string | undefined): Promise<{ data: string[]; wal: string[] }> {
+async function clear(script: string | undefined, step = clearTarget): Promise<{ data: string[]; wal: string[] }> {
   if (script !== undefined) writeFileSync(join(bin, "pg_controldata"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   const files = createFiles();
   const processes = createProcesses();
   const paths = { pgData, controlFile: join(pgData, "global/pg_control") };
   const data = new DataFolder(files, processes, paths as InstanceContext["paths"], { PATH: bin });
-  const context = { files, processes, paths, data, settings: { pgWal } };
+  const context = { files, processes, paths, data, settings: { pgWal, tablespaces: join(root, "tablespaces") } };
   const rest = { clock: createFakeClock(), logger: captureLogs().logger };
-  await clearTarget({ ...context, ...rest } as unknown as InstanceContext);
+  await step({ ...context, ...rest } as unknown as InstanceContext);
   return { data: readdirSync(join(root, "data")), wal: readdirSync(join(root, "wal")) };
 }
 
@@ -78,4 +78,19 @@ test("an unfinished copy is removed with its mark, one that ran is kept", async 
   writeFileSync(join(pgData, "postmaster.opts"), "");
   writeFileSync(join(root, "data/.cnpg-ts.copying"), "");
   expect((await clear("exit 0")).data).toEqual([renamed]);
+});
+
+test.each([
+  ["that a killed clone left is removed", false, false, false],
+  ["that was there before the clone is kept", true, false, true],
+  ["of a copy that ran is kept", false, true, true],
+])("tablespace data %s", async (_, wasThere, hasRun, isKept) => {
+  const folder = join(root, "tablespaces/far/data");
+  mkdirSync(folder, { recursive: true });
+  if (wasThere) writeFileSync(join(folder, "PG_17"), "");
+  await clear("exit 0", markCopy);
+  writeFileSync(join(folder, "PG_17"), "");
+  if (hasRun) writeFileSync(join(pgData, "postmaster.opts"), "");
+  await clear("exit 0");
+  expect(existsSync(join(folder, "PG_17"))).toBe(isKept);
 });
