@@ -48,6 +48,7 @@ const long: Readonly<Record<string, readonly string[]>> = {
     "pooler",
     "pooler-pause",
     "primary-duties",
+    "progress",
     "promotion-check",
     "promotion-limit",
     "recovery",
@@ -83,7 +84,7 @@ const long: Readonly<Record<string, readonly string[]>> = {
   "contract/package": ["fresh-clone"],
   "contract/plugin": ["backup-memory", "killed-sidecar", "sidecar-memory"],
   "contract/rpc": ["go-older", "go-patches"],
-  "contract/store": ["killed-archiver", "request-sweep"],
+  "contract/store": ["gcs-multipart", "killed-archiver", "ranged-downloads", "request-sweep"],
   e2e: [
     "backup",
     "cli",

@@ -26,6 +26,13 @@ export interface UploadRequest {
   jobs?: number | undefined;
   /** Bytes of all that is to be copied, about; parts need not be made for more than a multiple of it. */
   expectedBytes?: number | undefined;
+  /** Most bytes of parts under way. @default 48 MiB */
+  uploadMemoryBytes?: number | undefined;
+}
+
+/** What a sidecar's parts may take: a fifth of its memory limit, so that large parts need not cost it its `jobs`. */
+export function uploadMemoryOf(limitBytes: number | undefined): number {
+  return Math.min(Math.max(mostBytesUnderWay, (limitBytes || Number.POSITIVE_INFINITY) / 5), 512 * 1024 ** 2);
 }
 
 /** Chooses part and archive sizes: an archive of twice its limit still fits into the parts that a store takes. */
@@ -34,6 +41,6 @@ export function chooseUploadSizes(request: UploadRequest = {}): UploadSizes {
   const expected = 2 * (request.expectedBytes ?? Number.POSITIVE_INFINITY) + expectedMarginBytes;
   const largest = Math.min(archiveBytes, expected);
   const partBytes = Math.max(2 * Math.floor(largest / mostParts), leastPartBytes, request.minPartBytes ?? 0);
-  const fitting = Math.max(1, Math.floor(mostBytesUnderWay / partBytes));
+  const fitting = Math.max(1, Math.floor((request.uploadMemoryBytes ?? mostBytesUnderWay) / partBytes));
   return { archiveBytes, partBytes, concurrency: Math.min(Math.max(1, request.jobs ?? 2), fitting) };
 }

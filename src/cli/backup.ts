@@ -4,6 +4,7 @@ import { barmanPluginName, cnpgApiVersion } from "../api/constants.ts";
 import type { Backup } from "../api/generated/backup.ts";
 import type { Cluster } from "../api/generated/cluster.ts";
 import { labels } from "../api/labels.ts";
+import { progressReasons } from "../api/progress-events.ts";
 import { resources } from "../kube/resources.ts";
 import { findObstacle } from "../plan/backup/prerequisites.ts";
 import { getCluster, orIfDenied, pollUntil, type Session } from "./cluster/session.ts";
@@ -107,10 +108,12 @@ export async function runBackup(session: Session, terminal: Terminal, cluster: s
 async function describeProgress({ api, namespace }: Session, { metadata, status = {} }: Backup): Promise<string> {
   const { phase = backupPhases.pending, instanceID, error } = status;
   const text = instanceID?.podName ? `${phase} on ${instanceID.podName}` : phase;
-  if (phase !== backupPhases.pending) return error ? `${text}: ${error}` : text;
-  // Only an event says what a pending backup waits for.
-  const fieldSelector = `involvedObject.uid=${metadata.uid},type=Warning`;
+  const isPending = phase === backupPhases.pending;
+  if (error && !isPending) return `${text}: ${error}`;
+  // Only an event says what a pending backup waits for, and how far a running one is.
+  const wanted = isPending ? "type=Warning" : `reason=${progressReasons.Backup}`;
+  const fieldSelector = `involvedObject.uid=${metadata.uid},${wanted}`;
   const events = await orIfDenied(api.list(resources.events, { namespace, fieldSelector }), []);
-  const reason = events.at(-1)?.message;
-  return reason ? `${text}: ${reason}` : text;
+  const news = events.at(-1)?.message;
+  return news ? `${text}: ${news}` : text;
 }

@@ -9,6 +9,8 @@ import type {
   TreeStat,
 } from "../ports/tree-files.ts";
 
+const createdMode = 0o600;
+
 /** Folder trees on the real file system. */
 export function createTreeFiles(): TreeFiles {
   return {
@@ -86,7 +88,7 @@ async function create(path: string, mode: number): Promise<TreeSink> {
   const file = await fs.open(
     path,
     constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | constants.O_NOFOLLOW,
-    0o600,
+    createdMode,
   );
   return {
     async write(chunk) {
@@ -96,7 +98,7 @@ async function create(path: string, mode: number): Promise<TreeSink> {
     },
     async close(options = {}) {
       try {
-        await file.chmod(mode);
+        if (mode !== createdMode) await file.chmod(mode);
         if (options.mtimeNs !== undefined) {
           const seconds = Number(options.mtimeNs / 1000n) / 1e6;
           await file.utimes(seconds, seconds);

@@ -62,6 +62,8 @@ export interface ObjectInfo {
   modifiedMs: number | undefined;
   /** In S3 listings: without quotes, in lower case. The MD5 of an unencrypted object that was sent in one request. */
   etag?: string;
+  /** In GCS listings: the MD5 of the content, in base64. */
+  md5?: string;
 }
 
 /** Facts of one object that a listing does not show. */
@@ -95,8 +97,24 @@ export interface PutResult {
   checksum: string;
 }
 
+export interface ByteRange {
+  /** Bytes to skip at the beginning. @default 0 */
+  from?: number;
+  /** At least 1. With a length, a store that ignores ranges may send the whole object instead: see `objectSize`. */
+  length?: number;
+}
+
+export interface GetOptions extends ByteRange {
+  signal?: AbortSignal;
+}
+
 export interface ObjectBody {
+  /** Its size is that of this body. */
   info: ObjectHead;
+  /** The size of the whole object when this body is the requested range; `undefined` when it is the whole object. */
+  objectSize?: number | undefined;
+  /** Changes when the object is replaced by other bytes: an ETag or a generation. */
+  version?: string | undefined;
   /** Ends early only by an error. */
   chunks: AsyncIterable<Uint8Array>;
   /** Gives back what the body holds when it is not read to its end; does nothing otherwise. */
@@ -129,8 +147,7 @@ export interface ObjectStore {
   put(key: string, body: readonly Uint8Array[], options?: PutOptions): Promise<PutResult>;
   /** Uploads a stream of unknown length in parts of bounded memory; leaves nothing behind when it fails. */
   putStream(key: string, body: AsyncIterable<Uint8Array>, options?: PutStreamOptions): Promise<PutResult>;
-  /** `from` skips bytes at the begin; the size told is then that of the rest. */
-  get(key: string, options?: { from?: number; signal?: AbortSignal }): Promise<ObjectBody>;
+  get(key: string, options?: GetOptions): Promise<ObjectBody>;
   /** `undefined` when the object is certainly not there. */
   head(key: string, options?: { signal?: AbortSignal }): Promise<ObjectHead | undefined>;
   /** Pages in the order of the keys. */

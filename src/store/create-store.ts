@@ -43,7 +43,7 @@ async function openProvider(
     }
     case "gcs": {
       const { openGcs } = await import("./gcs/open-gcs.ts");
-      return openGcs(connection, environment, encryption, hooks.credentials);
+      return openGcs(connection, environment, encryption, hooks.credentials, hooks.warn);
     }
   }
 }

@@ -63,6 +63,9 @@ export class PartQueue {
     for (let number = 1; ; number++) {
       const part = await this.next();
       if (!part) break;
+      // Only now: this part was filled while the others were being sent.
+      if (running.size >= Math.max(1, concurrency)) await Promise.race(running);
+      if (failure !== undefined) break;
       const sent = sendPatiently(() => send(number, part), again).then(
         () => this.give(part),
         // What failed is not used again: a socket that is being closed may still read from it.
@@ -72,8 +75,6 @@ export class PartQueue {
       );
       running.add(sent);
       void sent.finally(() => running.delete(sent));
-      if (running.size >= Math.max(1, concurrency)) await Promise.race(running);
-      if (failure !== undefined) break;
     }
     await Promise.all(running);
     if (failure !== undefined) throw failure;

@@ -1,7 +1,9 @@
 // Retries and error reporting shared by the Azure and Google stores; the SDKs' own retries are turned off.
+
 import type { Readable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
+  type ByteRange,
   type ObjectBody,
   type ObjectHead,
   ObjectStoreError,
@@ -9,6 +11,7 @@ import {
   type PutStreamOptions,
 } from "../ports/object-store.ts";
 import { releasableIfWhole } from "../runtime/chunk-memory.ts";
+import { checkRange } from "./byte-range.ts";
 import { HttpClient, type HttpOptions } from "./http-client.ts";
 import { sendPatiently } from "./send-parts.ts";
 
@@ -50,9 +53,10 @@ export function isFault(error: unknown, kind: ObjectStoreErrorKind): error is St
 
 /** Which bytes a download must deliver, and which it says it does. */
 interface Extent {
-  from: number;
+  asked: ByteRange;
   size: number | undefined;
   contentRange: string | undefined;
+  version: string | undefined;
 }
 
 const firstPauseMs = 100;
@@ -89,14 +93,26 @@ export class StoreCalls {
   }
 
   /** A download that ends early only by an error. */
-  toBody(call: StoreCall, body: Readable, info: ObjectHead, { from, size, contentRange }: Extent): ObjectBody {
+  toBody(
+    call: StoreCall,
+    body: Readable,
+    info: ObjectHead,
+    { asked, size, contentRange, version }: Extent,
+  ): ObjectBody {
     body.on("error", () => undefined);
     // A proxy that drops the range would make a resumed download repeat the object's beginning.
-    if (from > 0 && !contentRange?.startsWith(`bytes ${from}-`)) {
+    const range = checkRange(asked, contentRange);
+    if (range && "error" in range) {
       body.destroy();
-      throw new StoreFault("unavailable", `the response does not start at the requested byte ${from}`);
+      throw new StoreFault("unavailable", range.error);
     }
-    return { info, chunks: this.#chunks(call, body, size), cancel: () => body.destroy() };
+    return {
+      info: range ? { ...info, size: range.size } : info,
+      objectSize: range?.objectSize,
+      version,
+      chunks: this.#chunks(call, body, range?.size ?? size),
+      cancel: () => body.destroy(),
+    };
   }
 
   async #attempt<T>(call: StoreCall, work: () => Promise<T>): Promise<T> {

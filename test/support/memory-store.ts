@@ -33,11 +33,18 @@ export function createMemoryStore(now: () => number): MemoryStore {
       for await (const chunk of body) chunks.push(Buffer.from(chunk));
       return put(key, chunks, options);
     },
-    async get(key, { from = 0 } = {}) {
+    async get(key, { from = 0, length } = {}) {
       requests.push("GET");
       const [info, found] = [infoOf(key), objects.get(key)];
       if (!info || !found) throw storeFailure("notFound", "GET");
-      return { info, chunks: once(Buffer.from(found.body.subarray(from))), cancel: () => undefined };
+      const bytes = Buffer.from(found.body.subarray(from, from + (length ?? info.size)));
+      return {
+        info: { ...info, size: bytes.length },
+        objectSize: from > 0 || length !== undefined ? info.size : undefined,
+        version: String(found.modifiedMs),
+        chunks: once(bytes),
+        cancel: () => undefined,
+      };
     },
     async head(key) {
       requests.push("HEAD");

@@ -9,6 +9,7 @@ import type {
   BaseBackupRequest,
   BaseBackupResult,
   BaseRestoreDeps,
+  BaseRestoreRequest,
 } from "../../src/archive/base/types.ts";
 import { WalArchiver } from "../../src/archive/wal-archiver.ts";
 import { createTreeFiles } from "../../src/files/tree-files.ts";
@@ -92,10 +93,14 @@ export class TinyDatabase {
   }
 
   /** Restores a backup and returns the files whose content differs from the source. */
-  async restore({ store, ...place }: TestArchive, backupId = "latest"): Promise<string[]> {
+  async restore(
+    { store, ...place }: TestArchive,
+    backupId = "latest",
+    request: Partial<BaseRestoreRequest> = {},
+  ): Promise<string[]> {
     const target = await mkdtemp(join(this.folder, "restored-"));
     const folders = { dataFolder: join(target, "data"), tablespaces: { space: join(target, "space") } };
-    await restoreBaseBackup(this.#ports(store), { ...place, ...folders, backupId, jobs: 1, sync: false });
+    await restoreBaseBackup(this.#ports(store), { ...place, ...folders, backupId, jobs: 1, sync: false, ...request });
     const different: string[] = [];
     for (const [name, bytes] of this.#files) {
       const restored = await readFile(join(target, name)).catch(() => undefined);

@@ -14,6 +14,8 @@ export interface BackupArchive {
   part: number;
   /** Absent when the backup did not record it. */
   crc32: number | undefined;
+  /** In base64, where the store lists one. */
+  md5: string | undefined;
 }
 
 /** The archives of a backup by folder: `data` and each tablespace's OID, in the order they are extracted. Fails unless all are there. */
@@ -28,12 +30,12 @@ export async function listArchives(
   const records = checkManifest(backup, store.location, folder, objects);
   const names = ["data", ...(backup.info.tablespaces ?? []).map(({ oid }) => String(oid))];
   const found = new Map<string, BackupArchive[]>(names.map((name) => [name, []]));
-  for (const { key, size } of objects) {
+  for (const { key, size, md5 } of objects) {
     const tar = parseTarName(key.slice(folder.length));
     const archive = tar && readSuffix(key, tar.suffix);
     const crc32 = records?.get(key)?.crc32;
     if (tar && archive)
-      found.get(tar.name)?.push({ key, size, compression: archive.compression, part: tar.part, crc32 });
+      found.get(tar.name)?.push({ key, size, compression: archive.compression, part: tar.part, crc32, md5 });
   }
   for (const [name, archives] of found) {
     archives.sort((a, b) => a.part - b.part);

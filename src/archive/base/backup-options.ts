@@ -1,6 +1,7 @@
 import type { StoreConfiguration } from "../../barman/store-configuration.ts";
 import { compressionLevelOf, parseToolArguments } from "../../barman/tool-arguments.ts";
-import type { ArchivePlace, BaseBackupRequest } from "./types.ts";
+import { defaultConnections } from "./ranged-download.ts";
+import type { ArchivePlace, BaseBackupRequest, BaseRestoreRequest } from "./types.ts";
 
 /** What a store's configuration asks of a base backup. Fields take precedence over additional arguments. */
 export function backupOptions({
@@ -19,4 +20,10 @@ export function backupOptions({
     maxBandwidthBytes: extra.maxBandwidthBytes,
     keepaliveMs: extra.keepaliveMs,
   };
+}
+
+/** What it asks of a restore. `data.jobs` is chosen for a running server's sake, so it only ever raises the connections. */
+export function restoreOptions({ data }: StoreConfiguration): Pick<BaseRestoreRequest, "jobs" | "connections"> {
+  const { jobs } = parseToolArguments(data?.restoreAdditionalCommandArgs);
+  return { jobs, connections: jobs ?? Math.max(defaultConnections, data?.jobs ?? 0) };
 }

@@ -90,20 +90,25 @@ export class Extractor {
       this.held = { path, mode: entry.mode, mtimeNs: entry.mtimeNs, bytes: await gather(content, entry) };
       return;
     }
-    await this.#replace(path);
     const absolute = this.#absolute(path);
-    await this.#writes.file(absolute, await tree.create(absolute, entry.mode), content, entry.mtimeNs);
+    // Creating fails if anything has that name, which is too rare to look first.
+    const sink = await tree.create(absolute, entry.mode).catch(async (error: unknown) => {
+      if (!(await this.#replace(path))) throw error;
+      return tree.create(absolute, entry.mode);
+    });
+    await this.#writes.file(absolute, sink, content, entry.mtimeNs);
   }
 
-  /** A later entry of the same name replaces an earlier one, as it does for every reader of tar. */
-  async #replace(path: string): Promise<void> {
+  /** A later entry of the same name replaces an earlier one, as it does for every reader of tar. False if there was none. */
+  async #replace(path: string): Promise<boolean> {
     const { tree } = this.#extraction;
     const there = await tree.stat(this.#absolute(path));
-    if (!there) return;
+    if (!there) return false;
     if (there.kind === "directory") throw refuse(path, "a folder has the same name");
     await this.#writes.finish();
     await tree.remove(this.#absolute(path));
     this.#links.delete(path);
+    return true;
   }
 
   async #foldersOf(path: string): Promise<void> {

@@ -6,7 +6,7 @@ import type { ObjectStore } from "../../ports/object-store.ts";
 import { ObjectStoreError } from "../../ports/object-store.ts";
 import { BaseError } from "./base-error.ts";
 
-const firstWaitMs = 500;
+const firstWaitMs = 125;
 const longestWaitMs = 15_000;
 /** How long the archive is given before the primary is asked to close its segment (again). */
 const switchEveryMs = 10_000;

@@ -1,6 +1,7 @@
 // A base backup out of the archive into folders: found, its archives checked for completeness, extracted side by side, links to
 // tablespaces made, all of it synced. The control file comes last, so that a folder with one holds a complete restore; what
 // a failed restore had written is removed.
+
 import type { BackupInfo, BackupTablespace } from "../../barman/backup-info.ts";
 import type { CatalogBackup } from "../../barman/catalog.ts";
 import { controlFilePath } from "../../barman/copy-rules.ts";
@@ -14,12 +15,14 @@ import { BaseError } from "./base-error.ts";
 import { Extractor, type HeldFile } from "./extract-tar.ts";
 import { findBaseBackup } from "./find-base-backup.ts";
 import { patientStore } from "./patient-store.ts";
+import { ProgressMeter } from "./progress.ts";
+import { defaultConnections, downloadInRanges, mostConnections } from "./ranged-download.ts";
 import { TarChecksum } from "./tar-checksum.ts";
 import { claimFolder, emptyFolder, syncTree } from "./target-folders.ts";
 import type { BaseRestoreDeps, BaseRestoreRequest, BaseRestoreResult } from "./types.ts";
 
-/** Chunks that wait for the codec; those of a socket have 64 KiB. */
-const downloadedAhead = 32;
+/** Pieces of 256 KiB that wait for the codec. */
+const downloadedAhead = 4;
 /** Chunks that wait to be written; those of a codec have a megabyte at most. */
 const decompressedAhead = 2;
 
@@ -41,6 +44,8 @@ class BaseRestore {
   readonly #deps: BaseRestoreDeps;
   readonly #request: BaseRestoreRequest;
   readonly #signal: AbortSignal;
+  /** Archives that are being downloaded, which share the connections. */
+  #downloads = 0;
 
   constructor(deps: BaseRestoreDeps, request: BaseRestoreRequest, signal: AbortSignal) {
     this.#deps = deps;
@@ -104,10 +109,12 @@ class BaseRestore {
     const spaces = tablespaces.map(({ oid, location }) => {
       return { name: String(oid), extractor: new Extractor({ ...common, folder: location }) };
     });
+    const totalBytes = [...archives.values()].flat().reduce((sum, { size }) => sum + size, 0);
+    const progress = new ProgressMeter("restore", totalBytes, { ...this.#deps, onProgress: this.#request.onProgress });
     const lanes = new Lanes(Math.max(1, this.#request.jobs ?? 2));
     const all = [...spaces, { name: "data", extractor: data }].map(({ name, extractor }) =>
       lanes.run(async () => {
-        for (const archive of archives.get(name) ?? []) await this.#extract(archive, extractor);
+        for (const archive of archives.get(name) ?? []) await this.#extract(archive, extractor, progress);
         await this.#step(name === "data" ? "dataRestored" : "tablespaceRestored", backup.id);
       }),
     );
@@ -127,20 +134,29 @@ class BaseRestore {
     return { backupId: backup.id, info: backup.info, files, bytes, tablespaces };
   }
 
-  async #extract(archive: BackupArchive, extractor: Extractor): Promise<void> {
+  async #extract(archive: BackupArchive, extractor: Extractor, progress: ProgressMeter): Promise<void> {
     const { store } = this.#deps;
     const shown = `${store.location}/${archive.key}`;
-    const sum = new TarChecksum();
-    const body = await store.get(archive.key, { signal: this.#signal });
+    // GCS sends no MD5 that a range could be checked against.
+    const sum = new TarChecksum(archive.md5 !== undefined);
+    const ended = new AbortController();
+    const total = Math.min(this.#request.connections ?? defaultConnections, mostConnections);
+    const chunks = downloadInRanges(store, {
+      ...archive,
+      connections: () => Math.ceil(total / Math.max(1, this.#downloads)),
+      signal: AbortSignal.any([this.#signal, ended.signal]),
+    });
+    this.#downloads += 1;
     try {
       // The store sends, the codec works and the files are written at the same time.
-      const compressed = readAhead(sum.measure(body.chunks), downloadedAhead);
+      const compressed = readAhead(progress.count(sum.measure(chunks)), downloadedAhead);
       await extractor.extract(readAhead(decompress(compressed, archive.compression), decompressedAhead));
     } catch (error) {
       if (error instanceof BaseError) throw new BaseError(error.kind, `${shown}: ${error.message}`, error);
       throw BaseError.from(shown, error, this.#signal);
     } finally {
-      body.cancel();
+      this.#downloads -= 1;
+      ended.abort(new Error("the archive is no longer read"));
     }
     if (sum.size !== archive.size) {
       throw new BaseError("damaged", `${shown} ended after ${sum.size} bytes, but is listed with ${archive.size}`);
@@ -148,6 +164,8 @@ class BaseRestore {
     if (archive.crc32 !== undefined && sum.crc32 !== archive.crc32) {
       throw new BaseError("damaged", `${shown} does not match the checksum that the backup recorded`);
     }
+    if (sum.md5() !== archive.md5)
+      throw new BaseError("damaged", `${shown} does not match the MD5 that the store lists`);
   }
 
   /** The control file and the label are the last entries of a backup, so they reveal a lost last tar. */

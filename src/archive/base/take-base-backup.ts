@@ -1,5 +1,6 @@
 // A base backup from its begin to its end: one session of PostgreSQL, the folders into archives, the label, the WAL, and the
 // `backup.info` that calls it DONE only when all of it is in the archive.
+
 import type { BackupInfo } from "../../barman/backup-info.ts";
 import { barmanTimeMs } from "../../barman/barman-time.ts";
 import { compressions } from "../../barman/compression.ts";
@@ -28,6 +29,7 @@ import { InfoWriter } from "./info-writer.ts";
 import { KeptAlive } from "./kept-alive.ts";
 import { waitForWal } from "./needed-wal.ts";
 import { patientStore } from "./patient-store.ts";
+import { ProgressMeter } from "./progress.ts";
 import type { BaseBackupDeps, BaseBackupRequest, BaseBackupResult } from "./types.ts";
 import { type ArchiveUpload, uploadArchives } from "./upload-archives.ts";
 
@@ -174,10 +176,14 @@ class BaseBackup {
       this.#request.keepaliveMs ?? minuteMs,
       this.#ended,
     );
+    const meter = new ProgressMeter("base backup", facts.clusterBytes, {
+      ...this.#deps,
+      onProgress: this.#request.onProgress,
+    });
     for (const { name, oid, location } of facts.tablespaces) {
       const folder = await tree.resolve(tablespaceFolder(facts.dataFolder, location));
       const items = tablespaceItems(tree, folder, facts.serverVersion, this.#signal);
-      await this.#upload(id, String(oid), name, facts, items);
+      await this.#upload(id, String(oid), name, facts, meter, items);
       await this.#failpoint("tablespaceCopied", id);
     }
     const steps = {
@@ -189,7 +195,7 @@ class BaseBackup {
         return progress.end.label;
       },
     };
-    await this.#upload(id, "data", "data", facts, dataItems(tree, facts, this.#signal, steps));
+    await this.#upload(id, "data", "data", facts, meter, dataItems(tree, facts, this.#signal, steps));
     await this.#failpoint("archivesClosed", id);
     if (!progress.end) throw new BaseError("local", "the copy ended without the end of the backup");
     return progress.end;
@@ -200,6 +206,7 @@ class BaseBackup {
     name: string,
     item: string,
     facts: ServerFacts,
+    progress: ProgressMeter,
     items: Parameters<typeof uploadArchives>[1],
   ): Promise<void> {
     const { compression, compressionLevel, maxBandwidthBytes, tags = {} } = this.#request;
@@ -211,6 +218,7 @@ class BaseBackup {
       compression,
       compressionLevel,
       sizes: chooseUploadSizes({ ...this.#request, jobs: this.#jobs, expectedBytes: facts.clusterBytes }),
+      progress,
       maxBandwidthBytes,
       tags,
       signal: this.#signal,

@@ -55,6 +55,10 @@ export interface BaseBackupRequest extends ArchivePlace {
   walTimeoutMs?: number | undefined;
   /** Time between two signs of life on the session; 0 sends none. @default 60000 */
   keepaliveMs?: number | undefined;
+  /** Most bytes of parts under way; large parts lower `jobs` to fit. @default 48 MiB */
+  uploadMemoryBytes?: number | undefined;
+  /** Called during a long copy with the bytes done and the time left, in words. */
+  onProgress?: ((text: string) => void) | undefined;
   signal?: AbortSignal | undefined;
 }
 
@@ -101,6 +105,10 @@ export interface BaseRestoreRequest extends ArchivePlace {
   tablespaces?: Readonly<Record<string, string>> | undefined;
   /** Archives extracted at once. @default 2 */
   jobs?: number | undefined;
+  /** Ranges downloaded at once, over all archives; each takes 5 MiB. @default 8 */
+  connections?: number | undefined;
+  /** Called during a long copy with the bytes done and the time left, in words. */
+  onProgress?: ((text: string) => void) | undefined;
   /** Whether every file is made durable before the restore is reported. @default true */
   sync?: boolean | undefined;
   /** How long one request to the store is retried. @default 10 minutes */

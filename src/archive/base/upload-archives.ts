@@ -9,6 +9,7 @@ import { compressArchive } from "../../codec/codecs.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { ObjectStore } from "../../ports/object-store.ts";
 import { pace } from "./pace.ts";
+import type { ProgressMeter } from "./progress.ts";
 import { type ArchiveCount, ItemQueue, tarBytes } from "./tar-bytes.ts";
 import { TarChecksum } from "./tar-checksum.ts";
 import type { TarItem } from "./tar-items.ts";
@@ -24,6 +25,7 @@ export interface ArchiveUpload {
   compression: CompressionName | undefined;
   compressionLevel: number | undefined;
   sizes: UploadSizes;
+  progress: ProgressMeter;
   maxBandwidthBytes: number | undefined;
   tags: Readonly<Record<string, string>>;
   signal: AbortSignal;
@@ -52,7 +54,7 @@ export async function uploadArchives(
     do {
       const sum = new TarChecksum();
       const count: ArchiveCount = { files: 0, bytes: 0 };
-      const tar = tarBytes(queue, () => sum.size > sizes.archiveBytes, count);
+      const tar = upload.progress.count(tarBytes(queue, () => sum.size > sizes.archiveBytes, count));
       const options = { level: upload.compressionLevel, parallel: compressParallel };
       const stream = sum.measure(compressArchive(tar, compression, options));
       const paced = upload.maxBandwidthBytes ? pace(stream, upload.maxBandwidthBytes, upload.clock, signal) : stream;

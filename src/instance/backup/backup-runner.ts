@@ -1,7 +1,9 @@
 // Backups that this instance takes: started over the local interface, run in the background, one per Backup object.
+
 import type { Backup } from "../../api/generated/backup.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
 import type { BackupReport } from "../../api/pg-status.ts";
+import { progressReasons } from "../../api/progress-events.ts";
 import { resources } from "../../kube/resources.ts";
 import {
   type BackupCondition,
@@ -224,7 +226,8 @@ export class BackupRunner {
     const onChange = (isFailing: boolean) => record.write((status) => inTreeWaiting(status, isFailing), signal);
     await waitForArchiving(context, onChange, signal);
     const [{ runInTreeBackup }, { places }] = await Promise.all([import("./in-tree-run.ts"), this.#deps.inTree()]);
-    return runInTreeBackup(context, places, { archive, backupName, logger, signal });
+    const onProgress = (text: string): void => record.event("Normal", progressReasons.Backup, text);
+    return runInTreeBackup(context, places, { archive, backupName, logger, onProgress, signal });
   }
 
   async #failed(record: BackupRecord, message: string): Promise<void> {

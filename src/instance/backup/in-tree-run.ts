@@ -19,10 +19,16 @@ import { onPrimary } from "./primary-session.ts";
 export async function runInTreeBackup(
   context: InstanceContext,
   places: ArchivePlaces,
-  options: { archive: InTreeArchive; backupName: string; logger: Logger; signal: AbortSignal },
+  options: {
+    archive: InTreeArchive;
+    backupName: string;
+    logger: Logger;
+    onProgress: (text: string) => void;
+    signal: AbortSignal;
+  },
 ): Promise<CompletedBackup> {
   const { clock, logger } = context;
-  const { backupName, signal } = options;
+  const { backupName, onProgress, signal } = options;
   keepHeapSmall();
   const facts = await places.describe(options.archive);
   const store = await places.open(facts, "data");
@@ -39,7 +45,7 @@ export async function runInTreeBackup(
         connect: (stop) => connect(context, stop),
         switchPrimaryWal: (stop) => onPrimary(context, switchWal, stop),
       },
-      { ...engineOptions(facts), backupName, signal },
+      { ...engineOptions(facts), backupName, onProgress, signal },
     );
     options.logger.info("Completed barman-cloud-backup", told);
     return completed(result);

@@ -1,7 +1,10 @@
 // A base backup out of an archive that the Cluster itself describes. Load this module by a dynamic import: it brings the clients
 // of the stores with it.
+
 import type { Cluster } from "../../api/generated/cluster.ts";
 import { annotations } from "../../api/labels.ts";
+import { progressEvent } from "../../api/progress-events.ts";
+import { restoreOptions } from "../../archive/base/backup-options.ts";
 import { checkWalOfBackup, chooseBaseBackup } from "../../archive/base/find-base-backup.ts";
 import { patientStore } from "../../archive/base/patient-store.ts";
 import { restoreBaseBackup } from "../../archive/base/restore-base-backup.ts";
@@ -9,6 +12,7 @@ import { checkEmptyArchive } from "../../archive/empty-archive.ts";
 import { parseBackupTarget } from "../../barman/backup-target.ts";
 import { createBulkFiles } from "../../files/bulk-files.ts";
 import { createTreeFiles } from "../../files/tree-files.ts";
+import { createEventSink } from "../../kube/event-sink.ts";
 import { type InTreeArchive, ownArchive } from "../../plan/instance/wal-sources.ts";
 import type { InstanceContext } from "../instance-context.ts";
 import { moveWalToVolume } from "../reconcile/wal-volume.ts";
@@ -22,7 +26,7 @@ export async function restoreFromArchive(
   backupId: string | undefined,
   places: ArchivePlaces,
 ): Promise<void> {
-  const { clock, logger, paths, settings } = context;
+  const { clock, kube, logger, paths, settings } = context;
   await checkTarget(context, cluster, places);
   const facts = await places.describe(archive);
   const store = patientStore(await places.open(facts, "data"), context);
@@ -33,7 +37,10 @@ export async function restoreFromArchive(
     const backup = await chooseBaseBackup(store, place, wanted === undefined ? target : { backupId: wanted });
     logger.info("Target backup found", { backupId: backup.id, serverName: place.serverName });
     await checkWalOfBackup(store, place, backup);
-    const request = { ...place, backupId: backup.id, dataFolder: paths.pgData };
+    const events = createEventSink(kube, { component: "instance-manager", instance: settings.podName, clock, logger });
+    const onProgress = (text: string): void => events.record(...progressEvent("Cluster", cluster.metadata, text));
+    const options = { ...restoreOptions(facts.configuration), onProgress };
+    const request = { ...place, backupId: backup.id, dataFolder: paths.pgData, ...options };
     await restoreBaseBackup({ store, tree: createTreeFiles(), clock, logger }, request);
   } finally {
     store.close();

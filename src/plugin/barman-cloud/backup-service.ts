@@ -1,9 +1,11 @@
 // Base backups on request. One Backup object is one backup: a call that is repeated while it runs waits for the same one, and one
 // that comes after its end, from an instance manager that was restarted meanwhile, gets the same answer.
+
 import { isArchivingOff } from "../../api/cluster-facts.ts";
 import type { Backup } from "../../api/generated/backup.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
 import { annotations } from "../../api/labels.ts";
+import { progressEvent } from "../../api/progress-events.ts";
 import { readCatalog } from "../../archive/archive-reader.ts";
 import type { BackupInfo } from "../../barman/backup-info.ts";
 import { barmanTimeMs } from "../../barman/barman-time.ts";
@@ -14,6 +16,7 @@ import { catalogOfSystem } from "../../barman/systems.ts";
 import { reportedGaps } from "../../plan/backup/archive-condition.ts";
 import { archiveRefusal } from "../../plan/backup/archive-use.ts";
 import type { Clock } from "../../ports/clock.ts";
+import type { EventSink } from "../../ports/event-sink.ts";
 import type { KubeApi } from "../../ports/kube-api.ts";
 import type { Logger } from "../../ports/logger.ts";
 import type { ObjectStore } from "../../ports/object-store.ts";
@@ -33,6 +36,7 @@ export type TakeBackup = (
   backupName: string,
   facts: StoreFacts,
   store: ObjectStore,
+  onProgress?: (text: string) => void,
 ) => Promise<{ id: string; info: BackupInfo }>;
 
 export interface BackupDeps {
@@ -43,6 +47,7 @@ export interface BackupDeps {
   logger: Logger;
   namespace: string;
   podName: string;
+  events: EventSink;
   takeBackup: TakeBackup;
 }
 
@@ -103,7 +108,9 @@ async function runBackup(
       checkBackupOptions(backup.spec, parameters, reference) ?? checkReplicaArchive(cluster) ?? archiveRefusal(cluster);
     const taking = refusal
       ? Promise.reject(new StatusError("FAILED_PRECONDITION", refusal))
-      : deps.takeBackup(backupName, facts, store);
+      : deps.takeBackup(backupName, facts, store, (text) =>
+          deps.events.record(...progressEvent("Backup", backup.metadata, text)),
+        );
     const taken = await taking.catch(async (error: unknown) => {
       logger.error("Backup failed", { error });
       await writeWindow(key, reference.serverName, { kind: "failed", atMs: deps.clock.now() }, deps).catch(

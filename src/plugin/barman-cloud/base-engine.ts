@@ -1,10 +1,10 @@
 // Base backups and base restores by the archive engine, with what an ObjectStore says about them.
 import { paths, roles } from "../../api/constants.ts";
 import { childNames } from "../../api/names.ts";
-import { backupOptions } from "../../archive/base/backup-options.ts";
+import { backupOptions, restoreOptions } from "../../archive/base/backup-options.ts";
 import { switchWal } from "../../archive/base/switch-wal.ts";
 import type { RestoreBaseBackup, TakeBaseBackup } from "../../archive/base/types.ts";
-import { parseToolArguments } from "../../barman/tool-arguments.ts";
+import { uploadMemoryOf } from "../../barman/upload-sizes.ts";
 import type { BulkFiles } from "../../ports/bulk-files.ts";
 import type { Clock } from "../../ports/clock.ts";
 import type { Files } from "../../ports/files.ts";
@@ -40,7 +40,7 @@ export interface BaseEngineDeps {
 export function createBaseEngine(deps: BaseEngineDeps): { takeBackup: TakeBackup; restoreBackup: RestoreBackup } {
   const { access, tree, clock, logger, signal } = deps;
   return {
-    takeBackup: (backupName, facts, store) =>
+    takeBackup: (backupName, facts, store, onProgress) =>
       withBaseStatus(() =>
         withFreshCredentials(access, facts, async () => {
           const ports = {
@@ -55,15 +55,17 @@ export function createBaseEngine(deps: BaseEngineDeps): { takeBackup: TakeBackup
             ...placeOf(facts),
             ...backupOptions(facts.configuration),
             backupName,
+            uploadMemoryBytes: uploadMemoryOf(process.constrainedMemory()),
+            onProgress,
             signal,
           });
           return { id: backupId, info };
         }),
       ),
-    restoreBackup: (backup, facts, store, { pgData, walFolder }) =>
+    restoreBackup: (backup, facts, store, { pgData, walFolder }, onProgress) =>
       withBaseStatus(async () => {
-        const jobs = parseToolArguments(facts.configuration.data?.restoreAdditionalCommandArgs).jobs;
-        const request = { ...placeOf(facts), backupId: backup.id, dataFolder: pgData, jobs, signal };
+        const options = { ...restoreOptions(facts.configuration), onProgress, signal };
+        const request = { ...placeOf(facts), backupId: backup.id, dataFolder: pgData, ...options };
         await deps.restoreBaseBackup({ store, tree, clock, logger }, request);
         if (walFolder !== undefined) await moveWal(`${pgData}/pg_wal`, walFolder, deps);
       }),

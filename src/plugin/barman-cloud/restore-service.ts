@@ -2,6 +2,7 @@
 
 import { paths } from "../../api/constants.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
+import { progressEvent } from "../../api/progress-events.ts";
 import { checkWalOfBackup, chooseBaseBackup } from "../../archive/base/find-base-backup.ts";
 import { patientStore } from "../../archive/base/patient-store.ts";
 import { downloadWal } from "../../archive/wal-download.ts";
@@ -11,6 +12,7 @@ import type { CatalogBackup } from "../../barman/catalog.ts";
 import { checkExternalStore, checkRecoveryArchive, readClusterStores } from "../../barman/cluster-stores.ts";
 import type { BulkFiles } from "../../ports/bulk-files.ts";
 import type { Clock } from "../../ports/clock.ts";
+import type { EventSink } from "../../ports/event-sink.ts";
 import type { Files } from "../../ports/files.ts";
 import type { Logger } from "../../ports/logger.ts";
 import type { ObjectStore } from "../../ports/object-store.ts";
@@ -27,6 +29,7 @@ export type RestoreBackup = (
   facts: StoreFacts,
   store: ObjectStore,
   target: { pgData: string; walFolder: string | undefined },
+  onProgress?: (text: string) => void,
 ) => Promise<void>;
 
 export interface RestoreDeps {
@@ -40,6 +43,7 @@ export interface RestoreDeps {
   scratchFolder?: string;
   /** Folder of the log on a volume of its own. @default /var/lib/postgresql/wal/pg_wal */
   walVolume?: string;
+  events: EventSink;
   restoreBackup: RestoreBackup;
 }
 
@@ -93,7 +97,9 @@ async function recover(cluster: Cluster, facts: StoreFacts, store: ObjectStore, 
   await checkWalOfBackup(store, place, backup);
   await probeWal(backup, facts, store, deps);
   const walFolder = cluster.spec.walStorage ? (deps.walVolume ?? paths.walDir) : undefined;
-  await deps.restoreBackup(backup, facts, store, { pgData: deps.pgData, walFolder });
+  await deps.restoreBackup(backup, facts, store, { pgData: deps.pgData, walFolder }, (text) =>
+    deps.events.record(...progressEvent("Cluster", cluster.metadata, text)),
+  );
   deps.logger.info("Restore completed", { backupId: backup.id });
 }
 

@@ -1,6 +1,13 @@
 import type { Readable } from "node:stream";
 import type { BlobGetPropertiesResponse } from "@azure/storage-blob";
-import { type ObjectBody, type ObjectHead, type ObjectStore, ObjectStoreError } from "../../ports/object-store.ts";
+import {
+  type ByteRange,
+  type ObjectBody,
+  type ObjectHead,
+  type ObjectStore,
+  ObjectStoreError,
+} from "../../ports/object-store.ts";
+import { versionOf } from "../byte-range.ts";
 import { join } from "../parts.ts";
 import { removeEach } from "../remove-each.ts";
 import { ignoreKind } from "../store-calls.ts";
@@ -20,7 +27,7 @@ export function createAzureStore(options: AzureOptions): ObjectStore {
     conditionalCreate: true,
     put: (key, body, put = {}) => putBlob(session, key, join(body), put),
     putStream: (key, body, put = {}) => putBlobStream(session, key, body, put),
-    get: (key, { from = 0, signal } = {}) => download(session, key, from, signal),
+    get: (key, { signal, ...range } = {}) => download(session, key, range, signal),
     head: (key, { signal } = {}) =>
       session
         .run({ operation: "HEAD", key, signal }, async ({ container, common }) =>
@@ -47,15 +54,18 @@ export function createAzureStore(options: AzureOptions): ObjectStore {
   };
 }
 
-function download(session: AzureSession, key: string, from: number, signal?: AbortSignal): Promise<ObjectBody> {
+function download(session: AzureSession, key: string, asked: ByteRange, signal?: AbortSignal): Promise<ObjectBody> {
   const call = { operation: "GET", key, signal };
   return session.run(call, async ({ container, common }) => {
-    const response = await container.getBlobClient(key).download(from, undefined, { ...common, maxRetryRequests: 0 });
+    const response = await container
+      .getBlobClient(key)
+      .download(asked.from, asked.length, { ...common, maxRetryRequests: 0 });
     const { readableStreamBody, contentLength: size, contentRange } = response;
     return session.calls.toBody(call, readableStreamBody as Readable, toHead(key, response), {
       size,
-      from,
+      asked,
       contentRange,
+      version: versionOf(response.etag, response.lastModified),
     });
   });
 }

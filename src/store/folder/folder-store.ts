@@ -53,18 +53,27 @@ export function createFolderStore(options: { folder: string }): ObjectStore {
     conditionalCreate: true,
     put: (key, body, put) => putStream(key, iterate(body), put),
     putStream,
-    get: (key, { from = 0, signal } = {}) =>
+    get: (key, { from = 0, length, signal } = {}) =>
       guard("GET", key, async () => {
         const file = await fs.open(pathOf(key), constants.O_RDONLY);
         const stat = await file.stat();
-        const info = { key, size: stat.size - from, modifiedMs: Math.floor(stat.mtimeMs), metadata: {} };
+        const size = Math.min(stat.size - from, length ?? stat.size);
+        const info = { key, size, modifiedMs: Math.floor(stat.mtimeMs), metadata: {} };
         const stream = file.createReadStream({
           start: from,
+          end: length === undefined ? undefined : from + length - 1,
           highWaterMark: 1 << 20,
           ...(signal === undefined ? {} : { signal }),
         });
         stream.on("error", () => undefined);
-        return { info, chunks: stream as AsyncIterable<Uint8Array>, cancel: () => stream.destroy() };
+        return {
+          info,
+          objectSize: from > 0 || length !== undefined ? stat.size : undefined,
+          // Not the inode: some network and FUSE file systems do not keep it stable.
+          version: String(stat.mtimeMs),
+          chunks: stream as AsyncIterable<Uint8Array>,
+          cancel: () => stream.destroy(),
+        };
       }),
     head: (key) =>
       guard("HEAD", key, async () => {

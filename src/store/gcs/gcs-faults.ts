@@ -7,11 +7,21 @@ interface ErrorDocument {
   errors?: { reason?: unknown }[] | null;
 }
 
+/** Error codes of the XML API whose status alone would mislead. */
+const multipartKinds = new Map<string, ObjectStoreErrorKind>([
+  ["BadDigest", "corrupt"],
+  ["InvalidDigest", "corrupt"],
+  ["NoSuchUpload", "invalid"],
+]);
+
 /**
  * Classifies an error response. The service answers with JSON, and refuses downloads in plain text. `missing` is what its 404
  * means for this request when the text does not say; a 404 in any other form is a proxy's.
  */
 export function toGcsFault(status: number, text: string, missing: ObjectStoreErrorKind = "unavailable"): StoreFault {
+  const code = /<Error>\s*<Code>(\w+)<\/Code>/.exec(text)?.[1] ?? "";
+  const ofUpload = multipartKinds.get(code);
+  if (ofUpload) return new StoreFault(ofUpload, `HTTP ${status} ${code}`, status);
   const error = parseObject(text)["error"] as ErrorDocument | undefined;
   const documented = error?.code === status;
   const reason = String(error?.errors?.[0]?.reason ?? "");

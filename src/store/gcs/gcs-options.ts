@@ -12,4 +12,6 @@ export interface GcsOptions extends CallOptions {
   project?: (() => Promise<string>) | undefined;
   /** Key of Google's key management that encrypts what is written. */
   kmsKeyName?: string | undefined;
+  /** Reports a limitation of the store that does not fail the request. */
+  warn?: ((text: string) => void) | undefined;
 }

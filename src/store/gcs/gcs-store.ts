@@ -5,6 +5,7 @@ import { ignoreKind, isFault, StoreFault } from "../store-calls.ts";
 import { download } from "./gcs-download.ts";
 import type { GcsOptions } from "./gcs-options.ts";
 import { type GcsCall, GcsSession } from "./gcs-session.ts";
+import { abortStaleUploads } from "./gcs-stale-uploads.ts";
 import { putObject, putObjectStream } from "./gcs-upload.ts";
 
 interface Listing {
@@ -21,8 +22,8 @@ export function createGcsStore(options: GcsOptions): ObjectStore {
     conditionalCreate: true,
     put: (key, body, put = {}) => putObject(session, key, body, put),
     putStream: (key, body, put = {}) => putObjectStream(session, key, body, put),
-    get: (key, { from = 0, signal } = {}) =>
-      onObject(session, { operation: "GET", key, signal }, (call) => download(session, call, from)),
+    get: (key, { signal, ...range } = {}) =>
+      onObject(session, { operation: "GET", key, signal }, (call) => download(session, call, range)),
     head: (key, { signal } = {}) =>
       onObject(session, { operation: "HEAD", key, signal }, async (call) => {
         const object = await session.readMetadata(call);
@@ -42,8 +43,7 @@ export function createGcsStore(options: GcsOptions): ObjectStore {
       await createBucket(session, signal).catch((error: unknown) => probe().catch(() => Promise.reject(error)));
       return "created";
     },
-    // An upload without its end is no object; the service itself drops it after a week.
-    abortStaleUploads: async () => 0,
+    abortStaleUploads: (prefix, olderThanMs) => abortStaleUploads(session, prefix, olderThanMs),
     close: () => session.calls.http.close(),
   };
 }
@@ -96,6 +96,7 @@ function createBucket(session: GcsSession, signal: AbortSignal | undefined): Pro
   });
 }
 
-function toInfo({ name = "", size = 0, updated = "" }: FileMetadata): ObjectInfo {
-  return { key: name, size: Number(size), modifiedMs: Date.parse(updated) || undefined };
+function toInfo({ name = "", size = 0, updated = "", md5Hash }: FileMetadata): ObjectInfo {
+  const info = { key: name, size: Number(size), modifiedMs: Date.parse(updated) || undefined };
+  return md5Hash ? { ...info, md5: md5Hash } : info;
 }

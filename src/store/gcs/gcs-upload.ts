@@ -1,10 +1,12 @@
 // The SDK opens upload sessions, but its write stream does not carry the data: it checks a stream's hash only after the object
 // is visible, and fails when the last response is lost or the last chunk is stored in part (ADR 0011).
+
 import { createHash, randomUUID } from "node:crypto";
 import type { FileMetadata } from "@google-cloud/storage";
 import type { PutOptions, PutResult, PutStreamOptions } from "../../ports/object-store.ts";
 import { cutStream, type PartQueue } from "../send-parts.ts";
 import { ignoreKind, parseObject, StoreFault } from "../store-calls.ts";
+import { GcsMultipart } from "./gcs-multipart.ts";
 import { describes, type GcsCall, type GcsSession, type Genuine } from "./gcs-session.ts";
 import { toHttpRequest } from "./google-transport.ts";
 
@@ -55,7 +57,7 @@ export function putObject(
   );
 }
 
-/** Uploads a stream of unknown length chunk by chunk, in order; one that fits into a chunk goes in one request. */
+/** Uploads a stream of unknown length in parallel parts, or chunk by chunk in order; one that fits into a chunk goes in one request. */
 export async function putObjectStream(
   session: GcsSession,
   key: string,
@@ -67,6 +69,8 @@ export async function putObjectStream(
   if ("whole" in cut) return putObject(session, key, [cut.whole], options);
   let upload: Upload | undefined;
   try {
+    const multipart = await GcsMultipart.begin(session, key, { ...options, partBytes });
+    if (multipart) return await multipart.send(cut.parts);
     upload = await begin(session, key, options);
     return await sendChunks(upload, cut.parts);
   } catch (error) {

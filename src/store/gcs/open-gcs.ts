@@ -11,9 +11,10 @@ export async function openGcs(
   environment: Readonly<Record<string, string | undefined>>,
   { kmsKeyName }: StoreEncryption,
   current?: () => Promise<StoreCredentials>,
+  warn?: (text: string) => void,
 ): Promise<ObjectStore> {
   if (credentials.provider !== "gcs") throw new Error("the credentials are not Google's");
-  const options = { bucket: destination.bucket, kmsKeyName, ca, readTimeoutMs, proxy: readProxy(environment) };
+  const options = { bucket: destination.bucket, kmsKeyName, ca, readTimeoutMs, warn, proxy: readProxy(environment) };
   const emulator = environment["STORAGE_EMULATOR_HOST"];
   // As in Google's libraries: an emulator asks for no credentials.
   if (endpoint === undefined && emulator) {

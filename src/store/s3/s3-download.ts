@@ -1,13 +1,20 @@
 import type { Readable } from "node:stream";
 import type * as Sdk from "@aws-sdk/client-s3";
-import { type ObjectBody, type ObjectHead, ObjectStoreError } from "../../ports/object-store.ts";
+import { type ByteRange, type ObjectBody, type ObjectHead, ObjectStoreError } from "../../ports/object-store.ts";
 import { releasableIfWhole } from "../../runtime/chunk-memory.ts";
+import { bodyPieces } from "../body-pieces.ts";
+import { checkRange, rangeHeader, versionOf } from "../byte-range.ts";
 import { hasStatus, toStoreError } from "./s3-errors.ts";
 import type { S3Session } from "./s3-session.ts";
 
-/** Opens an object at an offset. */
-export async function getObject(session: S3Session, key: string, signal?: AbortSignal, from = 0): Promise<ObjectBody> {
-  const input = { Bucket: session.bucket, Key: key, ...(from > 0 ? { Range: `bytes=${from}-` } : {}) };
+/** Opens an object, or a range of it. */
+export async function getObject(
+  session: S3Session,
+  key: string,
+  signal?: AbortSignal,
+  asked: ByteRange = {},
+): Promise<ObjectBody> {
+  const input = { Bucket: session.bucket, Key: key, Range: rangeHeader(asked) };
   let answer: Sdk.GetObjectCommandOutput;
   try {
     answer = await session.withReadKey((sse) =>
@@ -20,8 +27,19 @@ export async function getObject(session: S3Session, key: string, signal?: AbortS
   const body = answer.Body as Readable;
   // A body that is cut before anybody listens must not end the process.
   body.on("error", () => undefined);
-  const chunks = readBody(session, key, body, answer.ContentLength, signal);
-  return { info: toHead(key, answer), chunks, cancel: () => body.destroy() };
+  const range = checkRange(asked, answer.ContentRange);
+  if (range && "error" in range) {
+    body.destroy();
+    throw session.failure("unavailable", "GET", key, range.error);
+  }
+  const size = range?.size ?? answer.ContentLength;
+  return {
+    info: { ...toHead(key, answer), size: size ?? 0 },
+    objectSize: range?.objectSize,
+    version: versionOf(answer.ETag, answer.LastModified),
+    chunks: readBody(session, key, body, { size, isRange: range !== undefined }, signal),
+    cancel: () => body.destroy(),
+  };
 }
 
 /** An object's size and metadata; `undefined` when it certainly does not exist. */
@@ -70,12 +88,12 @@ async function* readBody(
   session: S3Session,
   key: string,
   body: Readable,
-  size: number | undefined,
+  { size, isRange }: { size: number | undefined; isRange: boolean },
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Uint8Array> {
   let seen = 0;
   try {
-    for await (const chunk of body) {
+    for await (const chunk of isRange ? bodyPieces(body) : body) {
       seen += (chunk as Uint8Array).length;
       yield releasableIfWhole(chunk as Uint8Array);
     }

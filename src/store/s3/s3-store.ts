@@ -24,7 +24,7 @@ export async function createS3Store(options: S3Options): Promise<ObjectStore> {
     },
     put: (key, body, put = {}) => putObject(session, key, join(body), put),
     putStream: (key, body, put = {}) => putObjectStream(session, key, body, put),
-    get: (key, { from, signal } = {}) => getObject(session, key, signal, from),
+    get: (key, { signal, ...range } = {}) => getObject(session, key, signal, range),
     head: (key, { signal } = {}) => headObject(session, key, signal),
     list: (prefix, list = {}) => listPages(session, prefix, list),
     async remove(keys, { signal } = {}) {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { findMissingWal, type NeededWal, neededWalOf } from "../../../src/barman/needed-wal.ts";
-import { chooseUploadSizes } from "../../../src/barman/upload-sizes.ts";
+import { chooseUploadSizes, uploadMemoryOf } from "../../../src/barman/upload-sizes.ts";
 
 const mebibyte = 1024 ** 2;
 const needed: NeededWal = {
@@ -80,4 +80,14 @@ test("parts are large enough for the archive and small enough for memory", () =>
     partBytes: 219_902_324,
     concurrency: 1,
   });
+});
+
+test.each([
+  [256 * mebibyte, 1],
+  [1024 * mebibyte, 4],
+  [0, 8],
+  [2 ** 64, 8],
+])("under a memory limit of %d bytes, %i of eight parts of 50 MB are under way", (limit, concurrency) => {
+  const request = { minPartBytes: 50_000_000, jobs: 8, uploadMemoryBytes: uploadMemoryOf(limit) };
+  expect(chooseUploadSizes(request)).toMatchObject({ concurrency });
 });

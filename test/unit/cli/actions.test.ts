@@ -130,6 +130,30 @@ describe("backup", () => {
     await expect(runBackup(session, terminal, "c", wait)).rejects.toThrow(`Backup ${name} failed: no space`);
     expect(text.err).toBe("     0s  pending\n     1s  running on c-2\n");
   });
+
+  it("shows the latest progress of its own Backup", async () => {
+    const name = "c-20260102030405";
+    const steps = [{ phase: "running" }, {}, { phase: "completed" }];
+    const session = aSession(aHealthyCluster({ plugins }), async () => {
+      await setStatus(session.api, resources.backups, name, steps.shift());
+      const { uid } = (await session.api.get(resources.backups, { namespace: "ns", name })).metadata;
+      for (const [id, message] of [
+        [uid, `${3 - steps.length} GiB of 4 GiB`],
+        ["other", "of another"],
+      ]) {
+        const metadata = { namespace: "ns", name: `e${3 - steps.length}-${message.length}` };
+        session.api.seed(resources.events, {
+          metadata,
+          involvedObject: { uid: id },
+          reason: "BackupProgress",
+          message,
+        });
+      }
+    });
+    const { terminal, text } = aTerminal();
+    await runBackup(session, terminal, "c", wait);
+    expect(text.err).toBe("     0s  pending\n     1s  running: 1 GiB of 4 GiB\n     2s  running: 2 GiB of 4 GiB\n");
+  });
 });
 
 describe("psql", () => {
