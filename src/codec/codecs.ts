@@ -69,8 +69,7 @@ export function compressArchive(
   // Barman uses the largest bzip2 blocks for base backups.
   if (compression === "bzip2") return compressWal(pieces, compression, { ...options, level: options.level ?? 9 });
   if (compression !== "gzip") return compressWal(pieces, compression, options);
-  const level = options.level ?? compressions.gzip.levels?.medium ?? constants.Z_DEFAULT_COMPRESSION;
-  return gzipStream(pieces, { level, parallel: options.parallel ?? 1 });
+  return gzipStream(pieces, { level: options.level, parallel: options.parallel ?? 1 });
 }
 
 /** Decompresses a stream of one compression; a stream that ends early or is damaged fails with `CorruptStreamError`. */

@@ -3,7 +3,7 @@ import { promisify } from "node:util";
 import { constants, deflateRaw, gzip, type ZlibOptions, zstdCompress } from "node:zlib";
 import { releasable, release } from "../runtime/chunk-memory.ts";
 
-type DeflateOptions = Pick<ZlibOptions, "level" | "strategy" | "finishFlush">;
+type DeflateOptions = Pick<ZlibOptions, "level" | "strategy" | "memLevel" | "finishFlush">;
 
 /** More bytes than any of the formats makes of so many. */
 export function compressedBound(size: number): number {

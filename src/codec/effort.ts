@@ -19,8 +19,9 @@ export interface Effort {
 /**
  * Chooses the cheapest way that stores a sample in about the bytes of Barman's default level. WAL of different work differs
  * widely here: on random values the lowest levels lose nothing and take a fraction of the time, on tables they lose a tenth.
+ * A growth of up to `slackBytes` is allowed whatever share it is.
  */
-export async function chooseEffort(compression: CompressionName, sample: Uint8Array): Promise<Effort> {
+export async function chooseEffort(compression: CompressionName, sample: Uint8Array, slackBytes = 0): Promise<Effort> {
   const reference = compressions[compression].levels?.medium;
   const cheaper = cheaperLevels[compression];
   if (reference === undefined || cheaper === undefined || sample.length === 0) return { level: reference };
@@ -32,7 +33,8 @@ export async function chooseEffort(compression: CompressionName, sample: Uint8Ar
     if (runs <= searched) return runsOnly;
   }
   const [limit, ...sizes] = await Promise.all([usual, ...cheaper.map((level) => size({ level }))]);
-  const level = cheaper.find((_level, at) => (sizes[at] ?? Number.POSITIVE_INFINITY) <= limit * allowedGrowth);
+  const most = Math.max(limit * allowedGrowth, limit + slackBytes);
+  const level = cheaper.find((_level, at) => (sizes[at] ?? Number.POSITIVE_INFINITY) <= most);
   return { level: level ?? reference };
 }
 

@@ -12,9 +12,10 @@ export class ExactReader {
     this.#chunks = releasing(chunks);
   }
 
-  /** `undefined` when the stream ended right before; fails when it ends in the middle. */
-  async take(length: number): Promise<Uint8Array | undefined> {
-    const piece = length < smallBytes ? Buffer.allocUnsafe(length) : releasable(Buffer.allocUnsafeSlow(length));
+  /** `undefined` when the stream ended right before; fails when it ends in the middle. The piece starts with `headroom` unset bytes. */
+  async take(length: number, headroom = 0): Promise<Buffer | undefined> {
+    const size = headroom + length;
+    const piece = size < smallBytes ? Buffer.allocUnsafe(size) : releasable(Buffer.allocUnsafeSlow(size));
     let missing = length;
     while (missing > 0) {
       if (this.#chunk.length === 0) {
@@ -27,14 +28,14 @@ export class ExactReader {
         continue;
       }
       const part = this.#cut(Math.min(missing, this.#chunk.length));
-      piece.set(part, length - missing);
+      piece.set(part, size - missing);
       missing -= part.length;
     }
     return piece;
   }
 
-  async need(length: number): Promise<Uint8Array> {
-    const bytes = length === 0 ? new Uint8Array() : await this.take(length);
+  async need(length: number, headroom = 0): Promise<Buffer> {
+    const bytes = await this.take(length, headroom);
     if (!bytes) throw new Error("the stream ends early");
     return bytes;
   }

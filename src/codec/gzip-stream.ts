@@ -5,7 +5,8 @@ import { constants, crc32 } from "node:zlib";
 import { release } from "../runtime/chunk-memory.ts";
 import { gatherParts } from "../runtime/gather-parts.ts";
 import { deflateAtOnce } from "./compress-at-once.ts";
-import { chooseStrategy } from "./deflate-strategy.ts";
+import type { Effort } from "./effort.ts";
+import { PieceEfforts } from "./piece-efforts.ts";
 
 /** Bytes of a piece: so many that beginning anew costs less than a hundredth, so few that memory stays small. */
 export const gzipPieceBytes = 512 * 1024;
@@ -13,8 +14,8 @@ export const gzipPieceBytes = 512 * 1024;
 export const gzipComment = "cnpg-ts pieces of ";
 
 export interface GzipStreamOptions {
-  /** 1 to 9. */
-  level: number;
+  /** 1 to 9. @default for each piece, the cheapest that stores about what level 6 does */
+  level?: number | undefined;
   /** Pieces compressed at once. */
   parallel: number;
 }
@@ -25,6 +26,7 @@ export async function* gzipStream(
   options: GzipStreamOptions,
 ): AsyncGenerator<Uint8Array> {
   const running: Promise<Uint8Array>[] = [];
+  const efforts = new PieceEfforts(options.level);
   let crc = 0;
   let size = 0;
   yield header(options.level);
@@ -32,7 +34,7 @@ export async function* gzipStream(
     for await (const piece of gatherParts(source, gzipPieceBytes)) {
       crc = crc32(piece, crc);
       size += piece.length;
-      const deflated = deflate(piece, options.level);
+      const deflated = deflate(piece, efforts.choose(piece));
       // Awaited below, in order; until then a failure must not count as unhandled.
       deflated.catch(() => undefined);
       running.push(deflated);
@@ -50,15 +52,16 @@ export async function* gzipStream(
   yield end;
 }
 
-function header(level: number): Uint8Array {
+function header(level = 0): Uint8Array {
   const hasComment = 16;
   const fixed = [0x1f, 0x8b, 8, hasComment, 0, 0, 0, 0, level >= 9 ? 2 : 0, 255];
   return Buffer.concat([Uint8Array.from(fixed), Buffer.from(`${gzipComment}${gzipPieceBytes}\0`)]);
 }
 
-async function deflate(piece: Uint8Array, level: number): Promise<Uint8Array> {
-  const strategy = await chooseStrategy(piece, level);
-  const deflated = await deflateAtOnce(piece, { level, strategy, finishFlush: constants.Z_SYNC_FLUSH });
+async function deflate(piece: Uint8Array, effort: Promise<Effort>): Promise<Uint8Array> {
+  const { level, strategy = constants.Z_DEFAULT_STRATEGY } = await effort;
+  // The largest memLevel makes the fewest blocks, each with its own code table.
+  const deflated = await deflateAtOnce(piece, { level, strategy, memLevel: 9, finishFlush: constants.Z_SYNC_FLUSH });
   release(piece);
   return deflated;
 }

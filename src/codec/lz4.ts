@@ -104,14 +104,16 @@ async function readBlock(
 ): Promise<Uint8Array> {
   const length = size % storedFlag;
   if (length > frame.maxBlockBytes) throw new Error("an LZ4 block is too large");
-  const data = await reader.need(length);
-  if (frame.blockChecksums && (await readUint32(reader)) !== xxh32(data)) throw new Error("wrong LZ4 block checksum");
-  if (size >= storedFlag) return data;
+  const prefixBytes = size >= storedFlag ? 0 : 4;
+  const data = await reader.need(length, prefixBytes);
+  if (frame.blockChecksums && (await readUint32(reader)) !== xxh32(data.subarray(prefixBytes))) {
+    throw new Error("wrong LZ4 block checksum");
+  }
+  if (prefixBytes === 0) return data;
   // The library takes the prefix as an upper bound of the output.
-  const prefixed = releasable(Buffer.concat([uint32(frame.maxBlockBytes), data]));
-  const block = uncompressSync(prefixed, history);
+  data.writeUInt32LE(frame.maxBlockBytes);
+  const block = uncompressSync(data, history);
   release(data);
-  release(prefixed);
   return releasable(block);
 }
 

@@ -3,6 +3,7 @@ import { constants, deflateRawSync, gunzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
 import { compressArchive, compressWal } from "../../../src/codec/codecs.ts";
 import { chooseStrategy } from "../../../src/codec/deflate-strategy.ts";
+import { PieceEfforts } from "../../../src/codec/piece-efforts.ts";
 
 /** Bytes that nobody can foresee, the same in each run. */
 function noise(bytes: number): Buffer {
@@ -44,6 +45,31 @@ describe("gzip of random digits", () => {
     const bytes = Buffer.concat(packed);
     expect(bytes.length).toBeLessThan(searched);
     expect(gunzipSync(bytes).equals(digits)).toBe(true);
+  });
+});
+
+describe("the effort for the pieces of a tar", () => {
+  test("follows a change of data at once", async () => {
+    const efforts = new PieceEfforts(undefined);
+    const chosen = await Promise.all([digits, digits, rows, digits].map((bytes) => efforts.choose(bytes)));
+    const [runs, search] = [constants.Z_RLE, constants.Z_DEFAULT_STRATEGY];
+    expect(chosen.map(({ strategy }) => strategy)).toEqual([runs, runs, search, runs]);
+  });
+
+  test("follows a change that looks alike within 16 pieces", async () => {
+    const efforts = new PieceEfforts(undefined);
+    await efforts.choose(digits);
+    const chosen = await Promise.all(Array.from({ length: 16 }, () => efforts.choose(repeated)));
+    expect(chosen.at(-1)?.strategy).toBe(constants.Z_DEFAULT_STRATEGY);
+  });
+
+  test("keeps a level that was asked for", async () => {
+    expect(await new PieceEfforts(9).choose(rows)).toMatchObject({ level: 9 });
+  });
+
+  test("stores rows in about the bytes of level 6", async () => {
+    const { level } = await new PieceEfforts(undefined).choose(rows);
+    expect(deflateRawSync(rows, { level }).length).toBeLessThan(1.05 * deflateRawSync(rows, { level: 6 }).length);
   });
 });
 
