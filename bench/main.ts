@@ -1,5 +1,8 @@
 import { parseCompression } from "../src/barman/compression.ts";
 import { backupBench, restoreBench } from "./base/base-bench.ts";
+import { growthBench } from "./base/growth-bench.ts";
+import { pgBackRestBench } from "./base/pgbackrest-bench.ts";
+import { remoteBench } from "./base/remote-bench.ts";
 import { replayBench } from "./base/replay-bench.ts";
 import { createBench } from "./create.ts";
 import { gapBenches } from "./gaps.ts";
@@ -9,15 +12,20 @@ import { memoryBench } from "./memory.ts";
 import type { Bench } from "./report.ts";
 import { scaleBench } from "./scale/scale-bench.ts";
 import { synthBench } from "./synth.ts";
+import { commandBench } from "./wal/command-bench.ts";
 import { walBench } from "./wal/wal-bench.ts";
 
 const benches: Readonly<Record<string, Bench>> = {
+  archiving: commandBench,
   backup: backupBench,
   create: createBench,
   ...gapBenches,
   idle: idleBench,
+  growth: growthBench,
   latency: latencyBench,
   memory: memoryBench,
+  pgbackrest: pgBackRestBench,
+  remote: remoteBench,
   replay: replayBench,
   restore: restoreBench,
   scale: scaleBench,

@@ -15,7 +15,13 @@ import { captureLogs } from "../../test/support/log-capture.ts";
 export interface EngineOrder {
   s3: S3Options;
   place: { path: string; serverName: string };
-  backup?: { name: string; compression: CompressionName | undefined; socketDir: string; port: number };
+  backup?: {
+    name: string;
+    compression: CompressionName | undefined;
+    socketDir: string;
+    port: number;
+    jobs?: number | undefined;
+  };
   restore?: { backupId: string; dataFolder: string; sync: boolean };
 }
 
@@ -46,10 +52,10 @@ type Common = Parameters<typeof restoreBaseBackup>[0];
 
 async function work({ place, backup, restore }: EngineOrder, common: Common) {
   if (backup) {
-    const { name, compression, socketDir: host, port } = backup;
+    const { name, compression, jobs, socketDir: host, port } = backup;
     const server = { host, port, user: "postgres", database: "postgres", applicationName: "bench" };
     const connect = (signal?: AbortSignal) => createSqlConnector().connect(server, signal);
-    const request = { ...place, backupName: name, compression, immediateCheckpoint: true };
+    const request = { ...place, backupName: name, compression, jobs, immediateCheckpoint: true };
     const { backupId, storedBytes } = await takeBaseBackup({ ...common, connect }, request);
     return { backupId, storedBytes };
   }

@@ -1,16 +1,16 @@
 import { execFile } from "node:child_process";
-import { mkdir, mkdtemp, open, readdir, rm } from "node:fs/promises";
+import { chmod, mkdtemp, open, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
 import { promisify } from "node:util";
 import { writeProgram } from "../../images/bundle.ts";
 import { pluginImageEnvironment } from "../../images/plugin-root.ts";
-import { cacheRoot } from "../../local/tools/cache.ts";
 import type { CompressionName } from "../../src/barman/compression.ts";
 import { serverKeys } from "../../src/barman/object-keys.ts";
 import { listAll, type ObjectStore } from "../../src/ports/object-store.ts";
 import type { BarmanTools } from "../../test/support/barman.ts";
 import { endedChildrenCpu } from "../children-cpu.ts";
+import { type Figure, type Goal, median, report } from "../report.ts";
 import type { EngineOrder, EngineOutcome } from "./engine-program.ts";
 import type { BaseSource } from "./source.ts";
 
@@ -43,9 +43,27 @@ export interface Cost {
 
 /** Measures work that is done by processes of its own. */
 export async function costOf<T>(work: () => Promise<T>): Promise<[Cost, T]> {
+  // Otherwise a durable restore would pay for what an earlier run left unwritten.
+  await run("sync", ["--file-system", "/var/tmp"]);
   const before = await endedChildrenCpu();
   const [took, result] = await seconds(work);
   return [{ seconds: took, cpuSeconds: (await endedChildrenCpu()) - before }, result];
+}
+
+/** Reports the medians by the clock, and by CPU time, which says more on a machine that others work on. */
+export function reportCosts(
+  figure: Pick<Figure, "bench" | "metric" | "context">,
+  ours: readonly Cost[],
+  peer: readonly Cost[],
+  goal?: Goal,
+): void {
+  const of = (list: readonly Cost[], kind: keyof Cost) => median(list.map((cost) => cost[kind]));
+  const each = (list: readonly Cost[]) => list.map((cost) => Number(cost.seconds.toFixed(2)));
+  const wall = { ours: of(ours, "seconds"), peer: of(peer, "seconds") };
+  const context = { ...figure.context, ourRuns: each(ours), peerRuns: each(peer) };
+  report({ ...figure, ...wall, context, unit: "s", ...(goal ? { goal } : {}) });
+  const cpu = { ours: of(ours, "cpuSeconds"), peer: of(peer, "cpuSeconds") };
+  report({ ...figure, ...cpu, metric: `${figure.metric}, processor time`, unit: "s" });
 }
 
 /** Seconds of some work. */
@@ -84,11 +102,10 @@ export async function restoreByBarman(
   });
 }
 
-/** A folder on the disk of the cache, removed in the end. */
+/** A folder that PostgreSQL's user may write to, removed in the end. Not in /tmp, which may be in memory. */
 export async function inFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
-  const root = join(cacheRoot(), "bench-base");
-  await mkdir(root, { recursive: true });
-  const folder = await mkdtemp(join(root, "run-"));
+  const folder = await mkdtemp("/var/tmp/bench-");
+  await chmod(folder, 0o777);
   try {
     return await work(folder);
   } finally {

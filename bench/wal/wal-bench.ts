@@ -79,7 +79,7 @@ function figures(passes: Passes, context: Record<string, unknown>): Figure[] {
   };
   const each = (list: readonly Pass[]) => list.flatMap((pass) => pass.eachMs);
   const stored = (list: readonly Pass[]) => median(list.map((pass) => pass.storedBytes));
-  const times = context["compression"] === "zstd" ? 5 : 3;
+  const times = { zstd: 5, bzip2: 2 }[String(context["compression"])] ?? 3;
   const laneMs = median(each(passes.lane));
   const [floorMs, floorP99Ms] = [median(each(passes.floor)), quantile(each(passes.floor), 0.99)];
   const [peerMs, peerP99Ms] = [median(each(passes.peer)), quantile(each(passes.peer), 0.99)];

@@ -22,8 +22,12 @@ export interface BarmanTools {
 }
 
 /** Finds the tools; installs them into the cache when they are not there. */
-export function barmanTools(server: Pick<S3Server, "endpoint" | "accessKey" | "secretKey">): Promise<BarmanTools> {
+export function barmanTools(
+  server: Pick<S3Server, "endpoint" | "accessKey" | "secretKey">,
+  variables: Readonly<Record<string, string>> = {},
+): Promise<BarmanTools> {
   const env = {
+    ...variables,
     AWS_ACCESS_KEY_ID: server.accessKey,
     AWS_SECRET_ACCESS_KEY: server.secretKey,
     AWS_DEFAULT_REGION: "us-east-1",

@@ -30,10 +30,10 @@ export interface S3Server {
 /** Attempts with other ports each: another test may take one between its choice and the server's start. */
 const mostAttempts = 3;
 
-/** Starts SeaweedFS; installs it into the cache when it is not there. */
-export async function startS3Server(): Promise<S3Server> {
+/** Starts SeaweedFS, with any further flags; installs it into the cache when it is not there. */
+export async function startS3Server(flags: readonly string[] = []): Promise<S3Server> {
   const program = await ensureSeaweed();
-  return onFreePorts(() => startOnFreePorts(program));
+  return onFreePorts(() => startOnFreePorts(program, flags));
 }
 
 /** Repeats a server's start when it lost one of its ports to another process. */
@@ -47,7 +47,7 @@ export async function onFreePorts<T>(start: () => Promise<T>): Promise<T> {
   }
 }
 
-async function startOnFreePorts(program: string): Promise<S3Server> {
+async function startOnFreePorts(program: string, flags: readonly string[]): Promise<S3Server> {
   const folder = await mkdtemp(join(tmpdir(), "s3-"));
   const [accessKey, secretKey] = ["test-access-key", "test-secret-key"];
   const identitiesFile = join(folder, "identities.json");
@@ -59,7 +59,7 @@ async function startOnFreePorts(program: string): Promise<S3Server> {
   const server = await startStoreServer({
     name: "S3",
     command: program,
-    args: seaweedArguments({ folder, address: "127.0.0.1", identitiesFile, ports }),
+    args: [...seaweedArguments({ folder, address: "127.0.0.1", identitiesFile, ports }), ...flags],
     cwd: folder,
     // Without a key of its own it refuses what is to be encrypted.
     env: { ...process.env, WEED_S3_SSE_KEK: "5e".repeat(32) },
