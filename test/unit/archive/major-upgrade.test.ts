@@ -2,7 +2,9 @@
 
 import { expect, test } from "vitest";
 import { ArchiveMonitor } from "../../../src/archive/archive-monitor.ts";
+import { readCatalog } from "../../../src/archive/archive-reader.ts";
 import { chooseBaseBackup } from "../../../src/archive/base/find-base-backup.ts";
+import { runRetention } from "../../../src/archive/retention-run.ts";
 import { surveyWal } from "../../../src/archive/survey-wal.ts";
 import { createFakeClock } from "../../support/fake-clock.ts";
 import { dayMs, otherSystemId, StockedArchive, segmentName, todayMs } from "../../support/stocked-archive.ts";
@@ -58,4 +60,23 @@ test("the distance between the versions' WAL is not reported as a gap", async ()
   expect(await gaps()).toBeUndefined();
   archive.backup(1, 1, 25, next);
   expect(await gaps()).toEqual([]);
+});
+
+test("retention keeps an old backup's WAL on a higher timeline while the window needs it", async () => {
+  const archive = new StockedArchive();
+  const { store, keys } = archive;
+  archive.wal(1, 1, 5, old);
+  archive.history(2, [1, 6]);
+  archive.wal(2, 6, 10, old);
+  archive.wal(1, 20, 30, next);
+  const [, needed, current] = [
+    archive.backup(20, 1, 2, old),
+    archive.backup(10, 2, 7, old),
+    archive.backup(1, 1, 25, next),
+  ];
+  const options = { nowMs: todayMs, systemId: testSystemId, timeline: 1, walMagic: 0xd100 + 18 };
+  await runRetention(store, keys, await readCatalog(store, keys), { kind: "recoveryWindow", ms: 5 * dayMs }, options);
+  expect(archive.backupIds()).toEqual(expect.arrayContaining([needed, current]));
+  expect([7, 8, 9, 10].map((n) => archive.has(2, n))).not.toContain(false);
+  expect([25, 30].map((n) => archive.has(1, n))).not.toContain(false);
 });

@@ -1,10 +1,12 @@
+import { clusterName } from "../../../api/cluster-facts.ts";
 import { parseNodeSerial } from "../../../api/markers.ts";
+import { parseInstanceSerial } from "../../../api/names.ts";
 import { phases } from "../../../api/phases.ts";
 import { planPrimaryReattach, planVolumeDeletion } from "../healing.ts";
 import { isPrimaryWell, planJobDeletion } from "../instance-jobs.ts";
 import { isJobComplete } from "../jobs.ts";
 import { flushStatus, type Pass, type Wait } from "../pass.ts";
-import { startProblem } from "../pods.ts";
+import { claimNames, startProblem } from "../pods.ts";
 import { reportProblems } from "../problems.ts";
 import type { ClassifiedVolumes } from "../volumes.ts";
 import { isUpgradeObject } from "./attempt.ts";
@@ -36,11 +38,16 @@ export function planUpgradedPrimary(pass: Pass, volumes: ClassifiedVolumes): Wai
     return { requeueAfterMs: 1_000, because };
   }
   // An instance with a pod was made after the upgrade, by an operator that did not clear the target.
-  const running = new Set(pods.map(parseNodeSerial));
-  const because = "the standbys hold data of the old major version";
-  const outdated = pass.observed.volumes.filter(
-    (it) => !it.metadata.deletionTimestamp && !running.has(parseNodeSerial(it)) && parseNodeSerial(it) !== undefined,
+  const running = new Set(
+    pods.map(({ metadata }) => parseInstanceSerial(clusterName(pass.cluster), metadata.name ?? "")),
   );
+  const mounted = new Set(pods.flatMap(({ spec }) => claimNames(spec)));
+  const because = "the standbys hold data of the old major version";
+  const outdated = pass.observed.volumes.filter((volume) => {
+    const serial = parseNodeSerial(volume);
+    const { name = "", deletionTimestamp } = volume.metadata;
+    return serial !== undefined && !running.has(serial) && !mounted.has(name) && !deletionTimestamp;
+  });
   for (const volume of outdated) planVolumeDeletion(pass, volume, because);
   if (outdated.length === 0) {
     const { targetPgDataImageInfo: _, ...rest } = pass.status;

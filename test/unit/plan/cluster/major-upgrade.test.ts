@@ -226,6 +226,13 @@ describe("the standbys' volumes stay", () => {
   });
 });
 
+it("the primary's volumes stay whatever their serial says", () => {
+  const world = Object.assign(new World(), { newPrimaryStarts: false }).run();
+  world.observed.volumes[1].metadata.annotations[annotations.nodeSerial] = "2";
+  world.newPrimaryStarts = true;
+  expect(world.run(() => !world.status.targetPgDataImageInfo).keptVolumes).toEqual(["c-1", "c-1-wal"]);
+});
+
 describe("a Job that cannot start", () => {
   const stuck = () => Object.assign(new World(), { outcome: "cannotPull" as World["outcome"] }).run();
 
