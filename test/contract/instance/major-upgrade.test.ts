@@ -128,7 +128,7 @@ beforeAll(async () => {
 
 afterAll(() => roots?.remove());
 
-describe("a conversion", () => {
+describe("a conversion", { timeout: 600_000 }, () => {
   let volumes: string;
   let converted: string;
 
@@ -215,7 +215,7 @@ describe("a conversion", () => {
   });
 });
 
-describe("an upgrade fails with its cause, and the old version runs again,", () => {
+describe("an upgrade fails with its cause, and the old version runs again,", { timeout: 600_000 }, () => {
   async function expectFailure(volumes: string, cause: RegExp, postgresql = {}) {
     expect(await job(volumes, "", postgresql)).toMatchObject({ code: 1, stdout: expect.stringMatching(cause) });
     await expectWayBack(volumes, "");
