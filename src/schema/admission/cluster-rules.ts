@@ -19,6 +19,7 @@ import type { ClusterRule } from "./rule.ts";
 import { checkReplicationSlots } from "./slot-rules.ts";
 import { checkStorage } from "./storage-rules.ts";
 import { checkSynchronous } from "./synchronous-rules.ts";
+import { checkVolumeSettings } from "./volume-settings.ts";
 
 /** Every group of checks on a cluster by itself, in the order in which their issues are reported. */
 export const clusterRules: readonly ClusterRule[] = [
@@ -43,8 +44,12 @@ export const clusterRules: readonly ClusterRule[] = [
   checkResources,
   checkPlugins,
   checkExtensions,
-  checkExtensionVersion,
   checkServiceAccount,
   checkPrimaryLease,
-  checkPodSettings,
 ];
+
+/**
+ * Rules that CloudNativePG and earlier releases lack. They refuse a write, but never a stored Cluster, which would lose its
+ * failover.
+ */
+export const writeRules: readonly ClusterRule[] = [checkExtensionVersion, checkPodSettings, checkVolumeSettings];

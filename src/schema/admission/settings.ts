@@ -24,6 +24,6 @@ export interface AdmissionContext {
    * Whether what looks new may be the definition of a cluster that is there: nobody can tell at synth. @default false
    */
   mayExist?: boolean;
-  /** The object is stored already: settings that the operator can do without are not checked. @default false */
+  /** The object is stored already: the rules for writes alone do not apply. @default false */
   isStored?: boolean;
 }

@@ -1,7 +1,9 @@
 import { describe, expect, test } from "vitest";
+import { judgeAdmission } from "../../../../src/plan/admission.ts";
+import { validateClusterUpdate } from "../../../../src/schema/admission/cluster.ts";
 import { clusterUpdateWarnings, clusterWarnings } from "../../../../src/schema/admission/warnings.ts";
 import { checkObjects } from "../../../../src/schema/check-objects.ts";
-import { aCluster, aDefaultedCluster, refusals } from "./a-cluster.ts";
+import { aCluster, aDefaultedCluster, refusals, settings } from "./a-cluster.ts";
 
 const key = { name: "keys", key: "k" };
 const store = { destinationPath: "s3://bucket/path", s3Credentials: { inheritFromIAMRole: true } };
@@ -209,6 +211,11 @@ describe("what would leave an instance without a pod that starts is refused", ()
   ])("spec.%s", (field, refused, admitted) => {
     expect(refusals({ spec: refused }).map((it) => it.split(": ")[0])).toEqual([`spec.${field}`]);
     expect(refusals({ spec: admitted })).toEqual([]);
+    const stored = aDefaultedCluster({ spec: refused });
+    expect(judgeAdmission(stored, { settings })).toEqual({ kind: "admitted" });
+    expect(validateClusterUpdate({ ...stored, spec: { ...stored.spec, instances: 5 } }, stored, { settings })).toEqual(
+      [],
+    );
   });
 
   test("spec.resources.claims, unless a pod patch may add them to the pod", () => {
