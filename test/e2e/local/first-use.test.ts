@@ -2,6 +2,8 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { ensureImageArchives } from "../../../images/archives.ts";
+import { pgbouncerImage } from "../../../images/pgbouncer.ts";
 import { readRecord } from "../../../local/cluster/inside/record.ts";
 import { isAlive } from "../../../local/process/identity.ts";
 import { run } from "../../../local/process/run.ts";
@@ -28,6 +30,8 @@ async function start() {
 
 beforeAll(async () => {
   await ensureTools(coreTools);
+  // The process that waits ends only when nothing is left to build.
+  await ensureImageArchives({ only: [pgbouncerImage] });
   await linkCacheWithout(cache, /^bin\/csi-|^images\/postgresql-18/);
   process.env["GOCACHE"] = (await run("go", ["env", "GOCACHE"])).trim();
   process.env["XDG_CACHE_HOME"] = cache;
