@@ -1,4 +1,8 @@
+import { cnpgApiVersion } from "../../api/constants.ts";
+import type { ObjectMeta } from "../../api/generated/kubernetes.ts";
+import { progressReasons } from "../../api/progress-events.ts";
 import type { Clock } from "../../ports/clock.ts";
+import type { EventSink } from "../../ports/event-sink.ts";
 import type { Logger } from "../../ports/logger.ts";
 import { formatBytes, formatDuration } from "../../runtime/format-units.ts";
 
@@ -11,6 +15,21 @@ export interface ProgressDeps {
   clock: Clock;
   logger: Logger;
   onProgress?: ((text: string) => void) | undefined;
+}
+
+/** An `onProgress` that records events. A restore drill's Cluster has no UID and gets none: it bears the real cluster's name. */
+export function progressEvents(
+  events: EventSink,
+  kind: keyof typeof progressReasons,
+  { namespace = "", name = "", uid }: ObjectMeta,
+): (message: string) => void {
+  return (message) => {
+    if (!uid) return;
+    events.record(
+      { apiVersion: cnpgApiVersion, kind, namespace, name, uid },
+      { type: "Normal", reason: progressReasons[kind], message },
+    );
+  };
 }
 
 /** Reports how far a copy is: after ten seconds, then at growing intervals. A short copy reports nothing. */

@@ -3,10 +3,10 @@
 
 import type { Cluster } from "../../api/generated/cluster.ts";
 import { annotations } from "../../api/labels.ts";
-import { progressEvent } from "../../api/progress-events.ts";
 import { restoreOptions } from "../../archive/base/backup-options.ts";
 import { checkWalOfBackup, chooseBaseBackup } from "../../archive/base/find-base-backup.ts";
 import { patientStore } from "../../archive/base/patient-store.ts";
+import { progressEvents } from "../../archive/base/progress.ts";
 import { restoreBaseBackup } from "../../archive/base/restore-base-backup.ts";
 import { checkEmptyArchive } from "../../archive/empty-archive.ts";
 import { parseBackupTarget } from "../../barman/backup-target.ts";
@@ -38,7 +38,7 @@ export async function restoreFromArchive(
     logger.info("Target backup found", { backupId: backup.id, serverName: place.serverName });
     await checkWalOfBackup(store, place, backup);
     const events = createEventSink(kube, { component: "instance-manager", instance: settings.podName, clock, logger });
-    const onProgress = (text: string): void => events.record(...progressEvent("Cluster", cluster.metadata, text));
+    const onProgress = progressEvents(events, "Cluster", cluster.metadata);
     const options = { ...restoreOptions(facts.configuration), onProgress };
     const request = { ...place, backupId: backup.id, dataFolder: paths.pgData, ...options };
     await restoreBaseBackup({ store, tree: createTreeFiles(), clock, logger }, request);

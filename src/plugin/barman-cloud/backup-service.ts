@@ -5,8 +5,8 @@ import { isArchivingOff } from "../../api/cluster-facts.ts";
 import type { Backup } from "../../api/generated/backup.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
 import { annotations } from "../../api/labels.ts";
-import { progressEvent } from "../../api/progress-events.ts";
 import { readCatalog } from "../../archive/archive-reader.ts";
+import { progressEvents } from "../../archive/base/progress.ts";
 import type { BackupInfo } from "../../barman/backup-info.ts";
 import { barmanTimeMs } from "../../barman/barman-time.ts";
 import { isIllegible } from "../../barman/catalog.ts";
@@ -108,9 +108,7 @@ async function runBackup(
       checkBackupOptions(backup.spec, parameters, reference) ?? checkReplicaArchive(cluster) ?? archiveRefusal(cluster);
     const taking = refusal
       ? Promise.reject(new StatusError("FAILED_PRECONDITION", refusal))
-      : deps.takeBackup(backupName, facts, store, (text) =>
-          deps.events.record(...progressEvent("Backup", backup.metadata, text)),
-        );
+      : deps.takeBackup(backupName, facts, store, progressEvents(deps.events, "Backup", backup.metadata));
     const taken = await taking.catch(async (error: unknown) => {
       logger.error("Backup failed", { error });
       await writeWindow(key, reference.serverName, { kind: "failed", atMs: deps.clock.now() }, deps).catch(

@@ -2,9 +2,9 @@
 
 import { paths } from "../../api/constants.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
-import { progressEvent } from "../../api/progress-events.ts";
 import { checkWalOfBackup, chooseBaseBackup } from "../../archive/base/find-base-backup.ts";
 import { patientStore } from "../../archive/base/patient-store.ts";
+import { progressEvents } from "../../archive/base/progress.ts";
 import { downloadWal } from "../../archive/wal-download.ts";
 import { WalError } from "../../archive/wal-error.ts";
 import { parseBackupTarget } from "../../barman/backup-target.ts";
@@ -97,8 +97,12 @@ async function recover(cluster: Cluster, facts: StoreFacts, store: ObjectStore, 
   await checkWalOfBackup(store, place, backup);
   await probeWal(backup, facts, store, deps);
   const walFolder = cluster.spec.walStorage ? (deps.walVolume ?? paths.walDir) : undefined;
-  await deps.restoreBackup(backup, facts, store, { pgData: deps.pgData, walFolder }, (text) =>
-    deps.events.record(...progressEvent("Cluster", cluster.metadata, text)),
+  await deps.restoreBackup(
+    backup,
+    facts,
+    store,
+    { pgData: deps.pgData, walFolder },
+    progressEvents(deps.events, "Cluster", cluster.metadata),
   );
   deps.logger.info("Restore completed", { backupId: backup.id });
 }

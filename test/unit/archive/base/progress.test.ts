@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { progressEvent } from "../../../../src/api/progress-events.ts";
-import { ProgressMeter } from "../../../../src/archive/base/progress.ts";
+import { ProgressMeter, progressEvents } from "../../../../src/archive/base/progress.ts";
 import { EventAggregator } from "../../../../src/kube/event-aggregator.ts";
 import { captureLogs } from "../../../support/log-capture.ts";
 import { createMemoryStore } from "../../../support/memory-store.ts";
@@ -40,13 +39,29 @@ test.each([
 test("the reports of a whole day leave room for the event that ends it", async () => {
   const clock = skippingClock();
   const events = new EventAggregator(clock);
-  const record = (text: string) => events.record(...progressEvent("Backup", { name: "b", uid: "1" }, text));
   const accepted: boolean[] = [];
-  await copy(86_400, 86_400, (text) => accepted.push(record(text) !== undefined), clock);
+  const sink = {
+    record: (...event: Parameters<EventAggregator["record"]>) =>
+      void accepted.push(events.record(...event) !== undefined),
+  };
+  const record = progressEvents(sink, "Backup", { name: "b", uid: "1" });
+  await copy(86_400, 86_400, record, clock);
+  record("the end");
   expect(accepted.length).toBeGreaterThan(200);
   expect(accepted).not.toContain(false);
-  expect(record("the end")).toBeDefined();
 });
+
+test.each([
+  [{ name: "orders", uid: "1" }, ["RestoreProgress"]],
+  [{ name: "orders" }, []],
+])(
+  "the Cluster %j gets the events %j, so that a drill does not look like a restore of its source",
+  (metadata, expected) => {
+    const reasons: string[] = [];
+    progressEvents({ record: (_target, { reason }) => reasons.push(reason) }, "Cluster", metadata)("half");
+    expect(reasons).toEqual(expected);
+  },
+);
 
 test("a slow backup and a slow restore report their bytes", async () => {
   const database = await TinyDatabase.create([900_000]);
