@@ -18,7 +18,13 @@ export async function openResumable(
   let cancelled = false;
 
   async function reopen(): Promise<AsyncIterable<Uint8Array>> {
-    if (position > size || size === 0) {
+    if (position === 0 && first.objectSize === undefined) {
+      // Without a range, so that the store's checksum of the whole object is still compared.
+      body = await store.get(key, options.signal ? { signal: options.signal } : {});
+      requireSameObject(store, first, body);
+      return body.chunks;
+    }
+    if (position > size) {
       const message = `GET ${store.location}/${key}: cannot resume: the store did not send the object's size`;
       throw new ObjectStoreError(message, { kind: "invalid", operation: "GET", key });
     }

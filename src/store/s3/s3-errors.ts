@@ -43,7 +43,7 @@ export function classifyS3Failure(name: string, status: number | undefined): Obj
   if (name === "PreconditionFailed" || status === 412) return "conflict";
   if (passingCodes.has(name)) return "unavailable";
   if (status === 401 || status === 403) return "denied";
-  if (status === 501 || status === 405 || status === 301 || status === 400 || status === 411) return "invalid";
+  if ([301, 400, 405, 411, 416, 501].includes(status ?? 0)) return "invalid";
   return "unavailable";
 }
 

@@ -85,6 +85,12 @@ test("one connection makes one request without a range", async () => {
   expect(requests).toEqual([{ signal: expect.anything() }]);
 });
 
+test("a whole object that fails before its first byte is requested whole again", async () => {
+  const { requests, chunks } = scripted([{ breaksAfter: 0 }], 1);
+  expect((await buffer(chunks)).equals(bytes)).toBe(true);
+  expect(requests).toEqual([{ signal: expect.anything() }, { signal: expect.anything() }]);
+});
+
 test.each([
   [{}, 8],
   [{ jobs: 2 }, 8],
