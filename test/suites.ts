@@ -8,7 +8,7 @@ export const areas: Readonly<Record<string, readonly string[]>> = {
   instance: ["instance", "launcher", "log", "metrics", "postgres", "sql"].map((folder) => `contract/${folder}/`),
   operator: ["operator", "kube", "pki", "rpc", "runtime"].map((folder) => `contract/${folder}/`),
   cluster: ["e2e/cluster-life", "e2e/certificates", "e2e/bad-input", "e2e/pooler", "e2e/volume-growth", "e2e/upgrade"],
-  versions: ["e2e/extensions", "e2e/major-upgrade"],
+  versions: ["e2e/versions", "e2e/extensions", "e2e/major-upgrade"],
   faults: ["e2e/fencing", "e2e/faults", "e2e/node-faults", "e2e/disk"],
   cli: ["contract/cli/", "contract/monitoring/", "e2e/cli"],
   tooling: [
@@ -97,6 +97,7 @@ const long: Readonly<Record<string, readonly string[]>> = {
     "snapshot-replicas",
     "restore-drill",
     "snapshots-tablespaces",
+    "versions",
     "volume-growth",
     "upgrade-from-release",
   ],
