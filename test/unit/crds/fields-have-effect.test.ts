@@ -8,10 +8,9 @@ const unread = {
   "Cluster.description": "a text for people",
   "Cluster.monitoring.podMonitorRelabelings": "each item is copied whole into the PodMonitor",
   "Cluster.monitoring.podMonitorMetricRelabelings": "each item is copied whole into the PodMonitor",
+  "Pooler.monitoring.podMonitorRelabelings": "each item is copied whole into the PodMonitor",
+  "Pooler.monitoring.podMonitorMetricRelabelings": "each item is copied whole into the PodMonitor",
 };
-
-/** Kinds and fields that the operator does not act on yet. Synth warns of each Pooler. */
-const pending = ["Pooler.", "ImageCatalog.componentImages", "ClusterImageCatalog.componentImages"];
 
 /** Paths of the fields below a schema. Kubernetes' own types are references here: they go into pods and Services whole. */
 function fieldsOf(schema, path) {
@@ -52,7 +51,7 @@ test("the programs read every spec field of every CRD", () => {
   const fields = crdKinds.flatMap((kind) => fieldsOf(schemaOf(kind).properties?.spec ?? {}, kind));
   expect(fields.length).toBeGreaterThan(400);
   const unused = fields.filter((path) => !read.has(path.split(".").at(-1)));
-  const isListed = (path) => [...Object.keys(unread), ...pending].some((prefix) => path.startsWith(prefix));
+  const isListed = (path) => Object.keys(unread).some((prefix) => path.startsWith(prefix));
   expect(unused.filter((path) => !isListed(path))).toEqual([]);
   expect(Object.keys(unread).filter((prefix) => !fields.includes(prefix))).toEqual([]);
 });
