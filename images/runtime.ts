@@ -36,6 +36,12 @@ export interface RuntimeOptions {
 export const nodeArgs = ["--max-semi-space-size=1", "--no-maglev"];
 
 /**
+ * The operator's instead. The garbage of ten reconciles must fit into the young generation: what outlives it costs collections of
+ * a heap that holds the whole fleet. The young generation grows only under such load.
+ */
+export const operatorArgs = ["--max-semi-space-size=16", "--heap-growing-percent=50"];
+
+/**
  * Assembles the runtime that the launcher starts: node, its loader and libraries, the bundled programs and their codecs.
  *
  * Gives the folder. Unchanged inputs leave the folder as it is.
@@ -89,6 +95,7 @@ async function fill(folder: string, entries: Readonly<Record<string, string>>, t
     await chmod(place, 0o755);
   }
   await writeFile(join(folder, "node-args"), nodeArgs.map((arg) => `${arg}\n`).join(""));
+  await writeFile(join(folder, "operator-args"), operatorArgs.map((arg) => `${arg}\n`).join(""));
 }
 
 /** The package's node without its symbol tables: 18 MB less to copy at each pod start, same behaviour. */

@@ -62,11 +62,11 @@ static int find_loader(const char *lib, char *path)
 	return found;
 }
 
-/* Options for node itself: one a line in runtime/node-args. */
-static int read_node_args(const char *folder, char *text, size_t size, char **into, int room)
+/* Options for node itself: one a line in a file of the runtime. */
+static int read_node_args(const char *folder, const char *name, char *text, size_t size, char **into, int room)
 {
 	char path[PATH_MAX], *at = NULL;
-	int count = 0, fd = path_join(path, folder, "node-args") ? -1 : open(path, O_RDONLY | O_CLOEXEC);
+	int count = 0, fd = path_join(path, folder, name) ? -1 : open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return 0;
 	ssize_t n = read(fd, text, size - 1);
@@ -92,7 +92,8 @@ void runtime_exec(int argc, char **argv, const char *bundle)
 		args[n++] = lib;
 	}
 	args[n++] = node;
-	n += read_node_args(folder, options, sizeof options, args + n, 32);
+	const char *file = strcmp(bundle, "operator.cjs") ? "node-args" : "operator-args";
+	n += read_node_args(folder, file, options, sizeof options, args + n, 32);
 	args[n++] = script;
 	for (int i = 1; i < argc; i++)
 		args[n++] = argv[i];

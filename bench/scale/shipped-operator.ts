@@ -4,7 +4,7 @@ import { closeSync, copyFileSync, mkdirSync, openSync, readFileSync, symlinkSync
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { programs, writeProgram } from "../../images/bundle.ts";
-import { nodeArgs } from "../../images/runtime.ts";
+import { operatorArgs } from "../../images/runtime.ts";
 import { buildLauncher } from "../../launcher/build.ts";
 import { lastLines } from "../../local/process/background.ts";
 import { choosePort } from "../../local/process/free-port.ts";
@@ -50,7 +50,7 @@ export async function startShippedOperator(
   mkdirSync(runtime);
   copyFileSync(await buildLauncher(), join(folder, "manager"));
   symlinkSync(process.execPath, join(runtime, "node"));
-  writeFileSync(join(runtime, "node-args"), [...nodeArgs, ...moreNodeArgs].join("\n"));
+  writeFileSync(join(runtime, "operator-args"), [...operatorArgs, ...moreNodeArgs].join("\n"));
   await writeProgram(join(runtime, "operator.cjs"), programs["operator.cjs"]);
   const [webhookPort, metricsPort] = [await choosePort(), await choosePort()];
   const installation = await installOperator(world, { webhookPort });

@@ -15,6 +15,7 @@ import type { ListWatch } from "./kube-client.ts";
 import { createRateLimiter, type RateLimiter } from "./rate-limiter.ts";
 import { planReconnect, type ReconnectState, type StoreOutcome } from "./reconnect-plan.ts";
 import { matchesFieldSelector, matchesLabelSelector } from "./selectors.ts";
+import { shareParts } from "./share-parts.ts";
 import { StoreState } from "./store-state.ts";
 
 export interface StoreOptions<T extends KubeObject> {
@@ -38,6 +39,8 @@ export interface StoreOptions<T extends KubeObject> {
   watchMs?: number;
   /** A change that closely follows another may be seen this much later, which makes a busy watch cheaper. @default 0 */
   gatherMs?: number;
+  /** Keeps what is equal in several objects, or in versions of one, only once. @default false */
+  sharesParts?: boolean;
 }
 
 /** A store and the loop that keeps it current. */
@@ -72,6 +75,8 @@ class WatchedStore<T extends KubeObject> implements RunnableStore<T> {
   readonly #handlers = new Set<(event: StoreEvent<T>) => void>();
   /** Whatever fails and however, no more than 30 requests leave in any minute: 10 at once and 20 a minute. */
   readonly #pace: RateLimiter;
+  /** The object that came last: the model for one that is not known yet. */
+  #last: T | undefined;
   #heardAt: number | undefined;
   #synced = false;
   #waiting: (() => void)[] = [];
@@ -123,7 +128,7 @@ class WatchedStore<T extends KubeObject> implements RunnableStore<T> {
     const matches =
       matchesLabelSelector(labelSelector, object.metadata.labels) && matchesFieldSelector(fieldSelector, object);
     // The writer goes on using its object, so the store keeps a copy of its own.
-    this.#publish(this.#state.applyWrite(this.#transform(structuredClone(object)), matches));
+    this.#publish(this.#state.applyWrite(this.#shrink(structuredClone(object)), matches));
   }
 
   /** Never rejects: this loop is the one thing that must survive every kind of failure. */
@@ -176,7 +181,7 @@ class WatchedStore<T extends KubeObject> implements RunnableStore<T> {
           ...(next ? { continue: next } : {}),
         });
         this.#heard();
-        for (const item of page.items) items.push(this.#transform(item));
+        for (const item of page.items) items.push(this.#shrink(item));
         // All pages show the snapshot of the first.
         version = page.resourceVersion;
         next = page.continue;
@@ -206,7 +211,7 @@ class WatchedStore<T extends KubeObject> implements RunnableStore<T> {
       });
       for await (const event of events) {
         if (event.type === "BOOKMARK") this.#state.applyBookmark(event.resourceVersion);
-        else this.#publish(this.#state.applyWatch(event.type, this.#transform(event.object)));
+        else this.#publish(this.#state.applyWatch(event.type, this.#shrink(event.object)));
       }
     } catch (error) {
       throw silent.signal.aborted ? silent.signal.reason : error;
@@ -230,6 +235,14 @@ class WatchedStore<T extends KubeObject> implements RunnableStore<T> {
     }
     const message = `watch ${this.type.plural}: nothing was heard for ${inactivityMs} ms`;
     silent.abort(new KubeError(message, { kind: "unavailable", status: 0 }));
+  }
+
+  #shrink(object: T): T {
+    const kept = this.#transform(object);
+    if (!this.#options.sharesParts) return kept;
+    const { namespace = "", name = "" } = kept.metadata;
+    this.#last = shareParts(kept, this.#state.get({ namespace, name }) ?? this.#last);
+    return this.#last;
   }
 
   #selection(signal: AbortSignal) {

@@ -98,7 +98,8 @@ async function pass(options: ControllerOptions, parent: Logger, key: string, sta
   const finished = new AbortController();
   warnWhenSlow(options, logger, finished.signal);
   const result = await settle(() => options.reconcile(key, signal, { logger, reconcileId }));
-  finished.abort();
+  // Without a reason, each abort would build an error with a stack.
+  finished.abort("finished");
   const outcome = classify(result);
   options.metrics?.reconciled(outcome, clock.monotonicMs() - started);
   if (result.failed && isProgramFault(result.error)) options.metrics?.panicked();

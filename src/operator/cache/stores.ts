@@ -47,7 +47,7 @@ export function createOperatorStores(options: OperatorStoresOptions) {
       "labelSelector" | "fieldSelector" | "pageSize" | "transform" | "metadataOnly" | "gatherMs"
     > = {},
   ): Store<T> {
-    const common = { logger: options.logger, clock: options.clock, ...extra };
+    const common = { logger: options.logger, clock: options.clock, sharesParts: true, ...extra };
     if (namespaces.length === 0 || !type.namespaced) {
       const single = createStore(options.source, type, common);
       parts.push(single);

@@ -91,6 +91,7 @@ describe("the operator's image", () => {
       "./runtime/manifest.json",
       "./runtime/node",
       "./runtime/node-args",
+      "./runtime/operator-args",
       "./runtime/operator.cjs",
     ]);
     const version = spawnSync("chroot", ["--userspec=10001:10001", root, "/manager", "version"], { encoding: "utf8" });

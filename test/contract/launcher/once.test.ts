@@ -67,6 +67,9 @@ describe("a command that runs once as PID 1", () => {
     expect(run("wal-archive", "--help")).toMatch(/manager\.cjs wal-archive --help$/);
     await writeFile(pod.path("runtime/node-args"), "--one\n--two=2\n");
     expect(run("version")).toBe(`--one --two=2 ${pod.path("runtime/manager.cjs")} version`);
+    await writeFile(pod.path("runtime/operator-args"), "--three\n");
+    expect(run("controller")).toBe(`--three ${pod.path("runtime/operator.cjs")} controller`);
+    expect(run("version")).toMatch(/^--one --two=2 /);
   });
 });
 

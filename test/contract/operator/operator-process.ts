@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { programs, writeProgram } from "../../../images/bundle.ts";
+import { operatorArgs } from "../../../images/runtime.ts";
 import { choosePort } from "../../../local/process/free-port.ts";
 import type { World } from "./world.ts";
 
@@ -35,9 +36,6 @@ export interface OperatorProcess {
   stop(signal?: NodeJS.Signals): Promise<void>;
 }
 
-/** As the image starts it (ADR 0001). */
-const shippedNodeArguments = ["--max-semi-space-size=1", "--no-maglev"];
-
 export async function buildOperatorProgram(world: World): Promise<OperatorProgram> {
   const folder = mkdtempSync(join(tmpdir(), "cnpg-ts-operator-"));
   const file = join(folder, "operator.cjs");
@@ -48,7 +46,7 @@ export async function buildOperatorProgram(world: World): Promise<OperatorProgra
       const child = spawn(
         process.execPath,
         [
-          ...shippedNodeArguments,
+          ...operatorArgs,
           file,
           "controller",
           `--kubeconfig=${kubeconfig}`,
