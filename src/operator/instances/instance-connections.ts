@@ -103,7 +103,8 @@ export class InstanceConnections {
     if (!serverCa) return new Agent(pooling);
     const { certificate: cert, privateKey: key } = this.#identity;
     // OpenSSL's default adds an ML-KEM key share, a third of a handshake's CPU time. No secret travels here.
-    const protocol = { minVersion: "TLSv1.3", ecdhCurve: "X25519:P-256:P-384" } as const;
+    // P-384 must not be offered: Node's server then asks for it, at five times the cost.
+    const protocol = { minVersion: "TLSv1.3", ecdhCurve: "X25519:P-256" } as const;
     return new TlsAgent({
       ...pooling,
       secureContext: createSecureContext({ ...trusting(serverCa), cert, key, ...protocol }),

@@ -1,3 +1,4 @@
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { once } from "node:events";
 import { createServer as createHttpsServer } from "node:https";
 import { createServer, type Server } from "node:net";
@@ -45,6 +46,19 @@ test("a connection is kept from the second call on, and a resumed session still 
   // Neither that connection nor its session counts for another CA.
   const other = await authority();
   expect(await client.poll(pod, other.certificate, signal)).toMatchObject({ kind: "silent", tlsFailure: true });
+});
+
+test("the handshake settles on X25519", async () => {
+  const { client, pod } = await reach(createHttpsServer(tls, (_, response) => response.end("{}")));
+  const groups: unknown[] = [];
+  const note = (message) => {
+    const { socket } = message.request;
+    if (socket.remoteAddress === pod.status.podIP) groups.push(socket.getEphemeralKeyInfo().name);
+  };
+  subscribe("http.client.response.finish", note);
+  onTestFinished(() => void unsubscribe("http.client.response.finish", note));
+  await client.call(pod, ca.certificate, { method: "GET", path: "/pg/status" }, signal);
+  expect(groups).toEqual(["X25519"]);
 });
 
 test("an instance that never finishes the handshake is given up at the connect limit", async () => {
