@@ -9,6 +9,7 @@ import { parseWalSegment } from "../postgres/wal-name.ts";
 import { findOwner } from "./archive-owner.ts";
 import { CatalogCache } from "./catalog-cache.ts";
 import { GapFinder } from "./gap-finder.ts";
+import { type Place, placeKey } from "./place.ts";
 import { type RetentionOutcome, type RetentionRunOptions, runRetention } from "./retention-run.ts";
 import { type OpenArchive, WalIndex } from "./wal-index.ts";
 
@@ -129,11 +130,6 @@ function rangeOf(names: readonly (string | undefined)[]): WalRun {
   return { first: sorted[0] ?? "", last: sorted.at(-1) ?? "" };
 }
 
-interface Place {
-  configuration: { destinationPath: string; endpointURL?: string | undefined };
-  serverName: string;
-}
-
 /** Holds the monitor of the archive in use. New credentials keep it; a new destination replaces it. */
 export class ArchiveMonitors {
   readonly #clock: Clock;
@@ -143,8 +139,8 @@ export class ArchiveMonitors {
     this.#clock = clock;
   }
 
-  of({ configuration, serverName }: Place): ArchiveMonitor {
-    const place = JSON.stringify([configuration.endpointURL, configuration.destinationPath, serverName]);
+  of(archive: Place): ArchiveMonitor {
+    const place = placeKey(archive);
     if (this.#current?.place !== place) this.#current = { place, monitor: new ArchiveMonitor(this.#clock) };
     return this.#current.monitor;
   }

@@ -1,6 +1,7 @@
 import { followsInFolder, timelineOf } from "../barman/wal-names.ts";
 import type { Clock } from "../ports/clock.ts";
 import { parseWalFileName } from "../postgres/wal-name.ts";
+import { type Place, placeKey } from "./place.ts";
 
 /** Lets a burst of uploads, such as that after a promotion, cause one check. */
 const gatherMs = 5_000;
@@ -11,7 +12,7 @@ export class CheckSchedule {
   readonly #clock: Clock;
   #early = new AbortController();
   #retryMs = firstRetryMs;
-  #previous: string | undefined;
+  #previous: { name: string; place: string } | undefined;
   #timeline = 0;
   #hasArchived = false;
 
@@ -19,14 +20,16 @@ export class CheckSchedule {
     this.#clock = clock;
   }
 
-  /** Notes an archived file. A new timeline, or a segment out of sequence, may have opened or closed a gap. */
-  archived(name: string): void {
+  /** Notes an archived file. A new timeline, another archive or a segment out of sequence may have opened or closed a gap. */
+  archived(name: string, archive: Place): void {
     const kind = parseWalFileName(name)?.kind;
     if (kind !== "segment" && kind !== "history") return;
     this.#hasArchived = true;
     this.#timeline = Math.max(this.#timeline, timelineOf(name));
-    if (kind === "history" || !this.#previous || !followsInFolder(this.#previous, name)) this.wake();
-    this.#previous = name;
+    const place = placeKey(archive);
+    const follows = this.#previous?.place === place && followsInFolder(this.#previous.name, name);
+    if (kind === "history" || !follows) this.wake();
+    this.#previous = { name, place };
   }
 
   /** The cluster's timeline: its status can lag behind what this instance has archived. */

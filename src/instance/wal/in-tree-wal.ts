@@ -63,7 +63,7 @@ export function createInTreeWal(deps: InTreeWalDeps): InTreeWal {
           () => openArchiver(facts, places, { ...deps, bulk }),
           ({ engine }) => engine.archive(request),
         ),
-      ).then(() => schedule.archived(request.path.slice(request.path.lastIndexOf("/") + 1))),
+      ).then(() => schedule.archived(request.path.slice(request.path.lastIndexOf("/") + 1), archive)),
     restore: (archive, fetch) =>
       reach(archive, (facts) =>
         restorer.use(

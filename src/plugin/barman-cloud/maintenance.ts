@@ -60,7 +60,7 @@ interface Pause {
 /** The worker, which is also told of the Clusters that pass by so that a new primary need not wait for the interval. */
 export interface MaintenanceWorker extends Runnable {
   seen(cluster: Cluster): void;
-  archived(walName: string): void;
+  archived: CheckSchedule["archived"];
 }
 
 /** Creates the worker of one instance. */
@@ -77,7 +77,7 @@ export function createMaintenanceWorker(deps: MaintenanceDeps): MaintenanceWorke
       lastBackup = status.lastSuccessfulBackup;
       if (waitsForRole || mayBridgeGap) schedule.wake();
     },
-    archived: (walName) => schedule.archived(walName),
+    archived: (walName, archive) => schedule.archived(walName, archive),
     async run(stop) {
       deps.logger.info("Starting retention policy runnable");
       while (!stop.aborted) {

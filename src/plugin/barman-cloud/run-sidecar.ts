@@ -143,7 +143,7 @@ function assemble(options: SidecarOptions, environment: SidecarEnvironment) {
     ...common,
     access: remembered.access,
     seen,
-    archived: (name) => worker?.archived(name),
+    archived: (name, archive) => worker?.archived(name, archive),
   });
   const closing = new AbortController();
   const engine = createBaseEngine({

@@ -6,6 +6,7 @@ import { annotations } from "../../api/labels.ts";
 import type { ArchiveMonitors } from "../../archive/archive-monitor.ts";
 import { readWalRange } from "../../archive/archive-reader.ts";
 import { checkEmptyArchive } from "../../archive/empty-archive.ts";
+import type { Place } from "../../archive/place.ts";
 import { WalArchiver } from "../../archive/wal-archiver.ts";
 import { WalRestorer } from "../../archive/wal-restorer.ts";
 import {
@@ -45,7 +46,7 @@ export interface WalDeps {
   bound: WalBound;
   monitors: ArchiveMonitors;
   /** Called with the name of each file that is archived. */
-  archived?: (walName: string) => void;
+  archived?: (walName: string, archive: Place) => void;
   /** Called with each Cluster that a request brings. */
   seen?: (cluster: Cluster) => void;
 }
@@ -89,7 +90,7 @@ export function createWalService(deps: WalDeps): RunningWalService {
         );
         const name = sourceFileName.slice(sourceFileName.lastIndexOf("/") + 1);
         deps.monitors.of(facts).archived(name);
-        deps.archived?.(name);
+        deps.archived?.(name, facts);
       }),
     restore: ({ cluster, sourceWalName, destinationFileName, mode, parameters }) =>
       withWalStatus(async () => {

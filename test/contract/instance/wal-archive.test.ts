@@ -303,7 +303,8 @@ test("a segment that went to another archive shows in the status, the recovery w
   await until("a segment goes elsewhere", async () => !(await nextArrives()));
   await setServerName("lab");
   await until("archiving resumes", nextArrives);
-  const alarm = "cnpg_ts_archive_gap_after_last_backup 1";
+  // From the start of a line: the metric's help text begins with a 1 too.
+  const alarm = "\ncnpg_ts_archive_gap_after_last_backup 1";
   await until("the gap is reported", async () => (await one.metrics()).body.includes(alarm), 90_000);
   await until("the window is closed", async () => (await lab.cluster()).status?.firstRecoverabilityPoint === undefined);
 });

@@ -94,7 +94,8 @@ export function maintenanceWorld(method: "plugin" | "barmanObjectStore", retenti
       method === "plugin"
         ? start()
         : new InTreeMaintenance({ ...deps, ...engine }).cleanUp(cluster(), facts, stop.signal),
-    archived: (name: string) => (method === "plugin" ? worker : engine.schedule).archived(name),
+    archived: (name: string, serverName = facts.serverName) =>
+      (method === "plugin" ? worker : engine.schedule).archived(name, { ...facts, serverName }),
     async setStatus(fields: ClusterStatus) {
       await update((status) => ({ ...status, ...fields }));
       worker.seen(cluster());

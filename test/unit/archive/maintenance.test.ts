@@ -43,7 +43,7 @@ describe.each(["plugin", "barmanObjectStore"] as const)("%s", (method) => {
     const samples = new SampleSet();
     addGapMetrics(world.cluster(), samples);
     expect(samples.render()).toContain("cnpg_ts_archive_missing_wal_files 3");
-    expect(samples.render()).toContain("cnpg_ts_archive_gap_after_last_backup 1");
+    expect(samples.render()).toContain("\ncnpg_ts_archive_gap_after_last_backup 1");
     await world.clock.advance(20_000);
     world.archive.wal(1, 17, 19);
     await world.clock.advance(30_000);
@@ -79,6 +79,25 @@ describe.each(["plugin", "barmanObjectStore"] as const)("%s", (method) => {
     await world.clock.advance(120_000);
     expect(world.condition()).toMatchObject({ status: "True" });
     expect(world.warnings).toEqual([]);
+  });
+
+  test("a segment that went to another archive causes a check at once, and one in sequence does not", async () => {
+    const world = maintenanceWorld(method);
+    world.archive.wal(1, 1, 10);
+    world.archive.backup(2, 1, 5);
+    await world.start();
+    world.archived(segmentName(1, 10));
+    await world.clock.advance(30_000);
+    const requests = world.archive.store.requests.length;
+    world.archive.wal(1, 11, 11);
+    world.archived(segmentName(1, 11));
+    await world.clock.advance(30_000);
+    expect(world.archive.store.requests).toHaveLength(requests);
+    world.archived(segmentName(1, 12), "elsewhere");
+    world.archive.wal(1, 13, 13);
+    world.archived(segmentName(1, 13));
+    await world.clock.advance(15_000);
+    expect(world.condition()?.message).toContain(`missing 1 file: ${segmentName(1, 12)}.`);
   });
 
   test("a segment that someone deletes from a large archive is found", async () => {
