@@ -1,3 +1,4 @@
+import { isObject } from "../api/json-object.ts";
 import { sameJson } from "./same-json.ts";
 
 type JsonObject = Record<string, unknown>;
@@ -25,8 +26,4 @@ export function applyMergePatch(target: JsonObject, patch: JsonObject): JsonObje
     } else if (value !== undefined) result[key] = value;
   }
   return result;
-}
-
-function isObject(value: unknown): value is JsonObject {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

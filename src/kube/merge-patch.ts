@@ -1,3 +1,5 @@
+import { isObject } from "../api/json-object.ts";
+
 type JsonObject = Record<string, unknown>;
 
 /**
@@ -42,8 +44,4 @@ export function jsonEqual(a: unknown, b: unknown): boolean {
   if (!isObject(a) || !isObject(b)) return false;
   const keys = new Set([...Object.keys(a), ...Object.keys(b)]);
   return [...keys].every((key) => jsonEqual(a[key], b[key]));
-}
-
-function isObject(value: unknown): value is JsonObject {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

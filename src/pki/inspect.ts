@@ -1,5 +1,6 @@
 import type { X509Certificate } from "node:crypto";
 import type { Secret } from "../api/generated/kubernetes.ts";
+import type { KeyPair } from "../build/certificate-secrets.ts";
 import type { LeafRequest, ObservedCertificate } from "../build/certificates.ts";
 import { certificateFacts, currentAuthority, parseCertificates } from "./certificate.ts";
 import { checkChain } from "./chain.ts";
@@ -9,6 +10,18 @@ import { parsePrivateKey } from "./private-key.ts";
 export function secretText(secret: Secret, key: string): string | undefined {
   const value = secret.data?.[key];
   return value ? Buffer.from(value, "base64").toString("utf8") : undefined;
+}
+
+/** A Secret's certificate and private key; throws when one is missing. */
+export function pairOf(secret: Secret, prefix: "ca" | "tls"): KeyPair {
+  const certificate = secretText(secret, `${prefix}.crt`);
+  const privateKey = secretText(secret, `${prefix}.key`);
+  if (!certificate || !privateKey) {
+    throw new Error(
+      `secret ${secret.metadata.namespace}/${secret.metadata.name} has no ${prefix}.crt or no ${prefix}.key`,
+    );
+  }
+  return { certificate, privateKey };
 }
 
 /** Reads the Secret of a certificate authority (`ca.crt`, perhaps `ca.key`). */

@@ -1,11 +1,11 @@
 import { clusterNamespace } from "../../api/cluster-facts.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
 import type { Secret } from "../../api/generated/kubernetes.ts";
-import { buildAuthoritySecret, buildLeafSecret, type KeyPair, renewalPatch } from "../../build/certificate-secrets.ts";
+import { buildAuthoritySecret, buildLeafSecret, renewalPatch } from "../../build/certificate-secrets.ts";
 import type { CertificateAction } from "../../build/certificates.ts";
 import type { BuildContext } from "../../build/context.ts";
 import { resources } from "../../kube/resources.ts";
-import { secretText } from "../../pki/inspect.ts";
+import { pairOf } from "../../pki/inspect.ts";
 import { createAuthority, createLeaf, renewAuthority, renewLeaf } from "../../pki/issue.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { isKubeError, type KubeApi } from "../../ports/kube-api.ts";
@@ -53,17 +53,6 @@ async function read(run: CertificateExecution, name: string): Promise<Secret> {
   const secret = await run.stores.secrets.read({ namespace, name }, run.signal);
   if (!secret) throw new Error(`secret ${namespace}/${name} was there when its certificate was planned and is gone`);
   return secret;
-}
-
-function pairOf(secret: Secret, prefix: "ca" | "tls"): KeyPair {
-  const certificate = secretText(secret, `${prefix}.crt`);
-  const privateKey = secretText(secret, `${prefix}.key`);
-  if (!certificate || !privateKey) {
-    throw new Error(
-      `secret ${secret.metadata.namespace}/${secret.metadata.name} has no ${prefix}.crt or no ${prefix}.key`,
-    );
-  }
-  return { certificate, privateKey };
 }
 
 async function create(run: CertificateExecution, secret: Secret): Promise<void> {

@@ -2,7 +2,7 @@ import type { OwnerReference, Secret } from "../../api/generated/kubernetes.ts";
 import { buildOperatorSecret, type KeyPair, renewalPatch } from "../../build/certificate-secrets.ts";
 import { checkExpiry, type LeafRequest } from "../../build/certificates.ts";
 import { resources } from "../../kube/resources.ts";
-import { inspectAuthority, inspectLeaf, secretText } from "../../pki/inspect.ts";
+import { inspectAuthority, inspectLeaf, pairOf } from "../../pki/inspect.ts";
 import { createAuthority, createLeaf, renewAuthority, renewLeaf } from "../../pki/issue.ts";
 import type { Clock } from "../../ports/clock.ts";
 import { isKubeError, type KubeApi, type KubeObject, type ResourceType } from "../../ports/kube-api.ts";
@@ -188,15 +188,4 @@ function patch(
   const { namespace = "", name = "", resourceVersion } = secret.metadata;
   const body = { ...change, metadata: { resourceVersion } };
   return api.patch(resources.secrets, { namespace, name }, { type: "merge", body }, { signal });
-}
-
-function pairOf(secret: Secret, prefix: "ca" | "tls"): KeyPair {
-  const certificate = secretText(secret, `${prefix}.crt`);
-  const privateKey = secretText(secret, `${prefix}.key`);
-  if (!certificate || !privateKey) {
-    throw new Error(
-      `secret ${secret.metadata.namespace}/${secret.metadata.name} has no ${prefix}.crt or no ${prefix}.key`,
-    );
-  }
-  return { certificate, privateKey };
 }

@@ -4,6 +4,7 @@ import { defaultCpuRequest } from "../../build/default-cpu.ts";
 import { refTo } from "./actions.ts";
 import { type Pass, recordEvent } from "./pass.ts";
 import { unschedulableMessage } from "./pods.ts";
+import { dataVolume } from "./stale-standbys.ts";
 
 /** Whether the next pod of this data volume may get the default CPU request. */
 export function mayGetDefaultCpu(data: PersistentVolumeClaim): boolean {
@@ -22,8 +23,8 @@ export function lacksRoomForDefaultCpu(pod: Pod): boolean {
  */
 export function planDefaultCpuFallback(pass: Pass): void {
   for (const pod of pass.observed.pods) {
-    const { name, deletionTimestamp } = pod.metadata;
-    const data = pass.observed.volumes.find((it) => it.metadata.name === name);
+    const { name = "", deletionTimestamp } = pod.metadata;
+    const data = dataVolume(pass, name);
     if (!data || deletionTimestamp) continue;
     const lacksRoom = lacksRoomForDefaultCpu(pod);
     const isNoted = !mayGetDefaultCpu(data);

@@ -63,7 +63,7 @@ export function answeringPrimary(pass: Pass): AnsweredInstance | undefined {
   return primary?.kind === "answered" ? primary : undefined;
 }
 
-function dataVolume(pass: Pass, instance: string): PersistentVolumeClaim | undefined {
+export function dataVolume(pass: Pass, instance: string): PersistentVolumeClaim | undefined {
   return pass.observed.volumes.find((it) => it.metadata.name === instance);
 }
 
