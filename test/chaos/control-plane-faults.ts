@@ -21,7 +21,7 @@ export const controlPlaneFaults: Readonly<Record<string, Fault>> = {
     },
   },
   "api-server-away": {
-    about: "the API server stands still for two minutes",
+    about: "the API server is frozen for two minutes",
     holdSeconds: 0,
     controlPlane: true,
     survived: true,
@@ -31,7 +31,7 @@ export const controlPlaneFaults: Readonly<Record<string, Fault>> = {
     },
   },
   "api-server-away-degraded": {
-    about: "the API server stands still for two minutes, with a standby Pending and a custom replication certificate",
+    about: "the API server is frozen for two minutes, with a standby Pending and a custom replication certificate",
     holdSeconds: 0,
     scene: "certificate",
     controlPlane: true,
@@ -55,7 +55,7 @@ export const controlPlaneFaults: Readonly<Record<string, Fault>> = {
     },
   },
   "operator-killed": {
-    about: "the operator's pod is deleted by force together with the primary's",
+    about: "the operator's and the primary's pods are force-deleted together",
     holdSeconds: 0,
     controlPlane: true,
     make: async ({ cluster, primary }) => {

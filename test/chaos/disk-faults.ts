@@ -10,7 +10,7 @@ const handle = ({ cluster, primary }: Scene) => volumeHandle(cluster.namespace, 
 /** Faults of the disk under the primary's data. */
 export const diskFaults: Readonly<Record<string, Fault>> = {
   "disk-full": {
-    about: "the primary's disk is full; 15 s after PostgreSQL stopped there is room again",
+    about: "the primary's disk is full; space is freed 15 s after PostgreSQL stops",
     holdSeconds: 15,
     scene: "loop",
     make: async (scene) => {
@@ -26,7 +26,7 @@ export const diskFaults: Readonly<Record<string, Fault>> = {
     },
   },
   "disk-dead": {
-    about: "the primary's disk dies; after 40 s its pod is made anew, on a disk that works",
+    about: "the primary's disk fails; after 40 s its pod is recreated on a working disk",
     holdSeconds: 40,
     scene: "loop",
     make: async (scene) => {
@@ -35,7 +35,7 @@ export const diskFaults: Readonly<Record<string, Fault>> = {
     },
   },
   "disk-hung": {
-    about: "the primary's disk hangs for 100 s: who writes waits",
+    about: "the primary's disk hangs for 100 s",
     holdSeconds: 100,
     scene: "loop",
     make: (scene) => hang(scene, [scene.primary]),

@@ -49,7 +49,7 @@ async function main(): Promise<number> {
     return 2;
   }
   const { made, bad } = await makeRuns(asked.length > 0 ? asked : Object.keys(faults), runs, durability);
-  if (bad > 0) process.stderr.write(`${bad} of ${made} runs broke a promise: see docs/chaos/runs.jsonl\n`);
+  if (bad > 0) process.stderr.write(`${bad} of ${made} runs violated a guarantee: see docs/chaos/runs.jsonl\n`);
   if (made < runs) process.stderr.write(`gave up after ${made} runs: ${attempts} in a row could not be made\n`);
   return bad > 0 || made < runs ? 1 : 0;
 }

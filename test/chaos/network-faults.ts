@@ -10,13 +10,13 @@ const addresses = (instances: readonly PlacedInstance[]) => instances.map(({ add
 /** Partitions between pods, made where the one side of them runs; what is not named goes on. */
 export const networkFaults: Readonly<Record<string, Fault>> = {
   "api-server-unreachable": {
-    about: "the primary's node does not reach the API server for 20 s, and everything else",
+    about: "the primary's node is partitioned from the API server only, for 20 s",
     holdSeconds: 20,
     survived: true,
     make: ({ primary }) => dropPackets(primary.node, { to: [network.controlPlane], port: network.apiPort }),
   },
   "primary-cut-from-standbys": {
-    about: "the primary and the standbys do not reach each other for 30 s, the clients and the API server do",
+    about: "the primary is partitioned from the standbys only, for 30 s",
     holdSeconds: 30,
     make: ({ primary, standbys }) =>
       dropPackets(
@@ -26,22 +26,22 @@ export const networkFaults: Readonly<Record<string, Fault>> = {
       ),
   },
   "primary-unheard": {
-    about: "the standbys get nothing from the primary for 30 s, while it hears them",
+    about: "packets from the primary to the standbys are dropped for 30 s",
     holdSeconds: 30,
     make: ({ primary, standbys }) => dropPackets(primary.node, { from: [primary.address], to: addresses(standbys) }),
   },
   "primary-deaf": {
-    about: "the primary gets nothing from the standbys for 30 s, while they hear it",
+    about: "packets from the standbys to the primary are dropped for 30 s",
     holdSeconds: 30,
     make: ({ primary, standbys }) => dropPackets(primary.node, { from: addresses(standbys), to: [primary.address] }),
   },
   "primary-alone-with-clients": {
-    about: "the primary reaches neither the standbys nor the API server for 40 s, and its clients all the time",
+    about: "the primary is partitioned from the standbys and the API server for 40 s, but not from its clients",
     holdSeconds: 40,
     make: cutOffButForClients,
   },
   "peer-ports-closed": {
-    about: "the primary does not reach port 8000 of the standbys, until a condition warns of it",
+    about: "port 8000 of the standbys is blocked for the primary, until PeersUnreachable is reported",
     holdSeconds: 0,
     survived: true,
     make: ({ primary, standbys }) =>
@@ -53,7 +53,7 @@ export const networkFaults: Readonly<Record<string, Fault>> = {
       }).then(() => undefined),
   },
   "standby-cut-off": {
-    about: "one standby and the other instances do not reach each other for 30 s",
+    about: "one standby is partitioned from the other instances for 30 s",
     holdSeconds: 30,
     make: ({ primary, standbys: [standby, ...others] }) => {
       if (!standby) throw new Error("there is no standby to cut off");
@@ -62,7 +62,7 @@ export const networkFaults: Readonly<Record<string, Fault>> = {
     },
   },
   "operator-cut-from-primary": {
-    about: "the operator and the primary do not reach each other for 30 s",
+    about: "the operator is partitioned from the primary for 30 s",
     holdSeconds: 30,
     make: ({ primary, operators }) =>
       dropPackets(primary.node, { from: [primary.address], to: operators }, { from: operators, to: [primary.address] }),

@@ -15,7 +15,7 @@ export const nodeFaults: Readonly<Record<string, Fault>> = {
     },
   },
   "node-lost": {
-    about: "the primary's node loses its power",
+    about: "the primary's node loses power",
     holdSeconds: 60,
     controlPlane: true,
     make: async ({ primary }) => {

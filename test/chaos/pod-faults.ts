@@ -7,7 +7,7 @@ import { deleteByForce, inInstance } from "./in-instance.ts";
 /** Faults of the primary's pod and of its processes. */
 export const podFaults: Readonly<Record<string, Fault>> = {
   "pod-deleted": {
-    about: "the primary's pod is deleted by force",
+    about: "the primary's pod is force-deleted",
     holdSeconds: 0,
     make: async ({ cluster, primary }) => {
       await deleteByForce(cluster.namespace, primary.name);
@@ -28,12 +28,12 @@ export const podFaults: Readonly<Record<string, Fault>> = {
     make: once("kill -9 $(head -1 $PGDATA/postmaster.pid)"),
   },
   "postmaster-stopped": {
-    about: "the postmaster alone stands still for 30 s (SIGSTOP): sessions go on, no new one begins",
+    about: "only the postmaster is frozen for 30 s (SIGSTOP): sessions continue, new connections hang",
     holdSeconds: 30,
     make: stopped((signal) => `kill -${signal} $(head -1 $PGDATA/postmaster.pid)`),
   },
   "walsenders-stopped": {
-    about: "the processes that send WAL to the standbys stand still for 20 s (SIGSTOP)",
+    about: "the WAL senders are frozen for 20 s (SIGSTOP)",
     holdSeconds: 20,
     make: stopped(signalWalSenders),
   },
@@ -44,24 +44,24 @@ export const podFaults: Readonly<Record<string, Fault>> = {
     make: once(signalRuntime("KILL")),
   },
   "runtime-stopped": {
-    about: "the instance manager's runtime stands still (SIGSTOP)",
+    about: "the instance manager's runtime is frozen (SIGSTOP)",
     holdSeconds: 20,
     make: once(signalRuntime("STOP")),
   },
   "processes-stopped": {
-    about: "every process of the primary's container but the first stands still for 25 s (SIGSTOP), its network lives",
+    about: "all processes of the primary's container except PID 1 are frozen for 25 s (SIGSTOP)",
     holdSeconds: 25,
     // To all that may be signalled but the sender; the first process of a container is out of its reach.
     make: stopped((signal) => `kill -${signal} -1`),
   },
   "container-frozen": {
-    about: "everything in the primary's container stands still for 25 s, longer than any lease",
+    about: "the primary's container is frozen for 25 s, longer than the Lease",
     holdSeconds: 25,
     stopsLauncher: true,
     make: (scene) => freezeContainer(scene, scene.primary),
   },
   "container-frozen-briefly": {
-    about: "everything in the primary's container stands still for 9 s",
+    about: "the primary's container is frozen for 9 s",
     holdSeconds: 9,
     survived: true,
     make: (scene) => freezeContainer(scene, scene.primary),

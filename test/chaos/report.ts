@@ -43,17 +43,19 @@ export function renderReport(records: readonly ChaosRecord[], catalogue: FaultCa
   const bad = records.filter((record) => brokePromise(record, known.get(record.fault)));
   return `# Faults on the local Kubernetes
 
-Written by \`npm run chaos\` from [runs.jsonl](runs.jsonl), which holds every run of the current fencing design, the bad ones too. Three instances on three nodes, default settings but for what a row says, under writes of two kinds: through the \`-rw\`
-Service with a connection for each row, and by one session that was open on the primary before the fault. Times are in seconds, the worst of a row's runs. All nodes and the control plane share the cores of one machine, and **load** is its one-minute load average: far above the number of cores, times are longer than on real nodes.
+\`npm run chaos\` writes this page from [runs.jsonl](runs.jsonl), which holds every run of the current fencing design, including failed ones. Each run has three instances on three nodes, with default settings unless its row says otherwise. Two clients write: one opens a connection to the \`-rw\` Service for each row, and one keeps a session that was open on the primary before the fault. Times are in seconds, the worst of a row's runs.
 
-- **primary**: *survived* means the same postmaster and the same open session; *kept* only that the same instance is the primary in the end;
-- **wait**: longest time that the open session waited for a commit, where it has to survive;
-- **gap**: longest time without an acknowledged row through the Service. A fault under which nobody may write, such as a full disk, lasts as long as its row says. The client gives up a connection attempt after 1 s, so on a saturated primary or machine the gap includes times in which connecting was merely slow;
-- **session**: longest time that the open session was still acknowledged after the fault began;
-- **overlap**: longest time that it was still acknowledged after another server had acknowledged one: two primaries. It must be 0, but where everything of an instance stood still for longer than its right to write lasts, the launcher that ends it too: what was under way then may be acknowledged when it goes on, and only \`required\` replication keeps it from counting;
-- **lost**: acknowledged rows that are not there in the end. With synchronous replication \`required\` it must be 0.
+| Column | Meaning |
+| --- | --- |
+| primary | *survived*: the same postmaster and the same session. *kept*: the same instance is the primary in the end. *replaced*: another one is |
+| gap | Longest time without an acknowledged write through the Service. It includes a fault that blocks all writes, such as a full disk. The connect timeout is 1 s, so under saturation it also includes slow connections |
+| wait | Longest commit latency of the open session, for faults that it must survive |
+| session | How long after the fault began the open session still had commits acknowledged |
+| overlap | How long it still had commits acknowledged after another server had acknowledged one: split brain. It must be 0, except with asynchronous replication when a container is [frozen past its Lease](../guide/safety.md#limits) |
+| lost | Acknowledged rows that are missing in the end. It must be 0 with \`required\` replication |
+| load | One-minute load average of the machine that runs all nodes and the control plane. Far above the number of cores, times are longer than on real nodes |
 
-${records.length} runs, ${bad.length} of which broke a promise${bad.length > 0 ? " (last section)" : ""}.${others.length > 0 ? ` ${others.length} are of faults that are not made any more.` : ""}${notRun.length > 0 ? ` Not run with this design: ${notRun.map((name) => `\`${name}\``).join(", ")}.` : ""}
+${records.length} runs, ${bad.length} of which violated a guarantee${bad.length > 0 ? " (last section)" : ""}.${others.length > 0 ? ` ${others.length} are of faults that are no longer injected.` : ""}${notRun.length > 0 ? ` Not run with this design: ${notRun.map((name) => `\`${name}\``).join(", ")}.` : ""}
 
 ${[...tables, ...(bad.length > 0 ? [renderBroken(bad)] : [])].join("\n\n")}
 `;
@@ -110,8 +112,8 @@ function renderBroken(records: readonly ChaosRecord[]): string {
     lost === null ? "unknown" : String(lost),
     (broken ?? "").replaceAll("|", "\\|").replaceAll("\n", " "),
   ]);
-  const head = ["fault", "synchronous", "date", "commit", "overlap", "lost", "what else"];
-  return `## Runs that broke a promise\n\n${renderTable([head, head.map(() => "---"), ...rows])}`;
+  const head = ["fault", "synchronous", "date", "commit", "overlap", "lost", "other failure"];
+  return `## Runs that violated a guarantee\n\n${renderTable([head, head.map(() => "---"), ...rows])}`;
 }
 
 const number = (value: number | undefined) => (value === undefined ? "–" : value.toFixed(1));

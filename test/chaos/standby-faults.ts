@@ -7,7 +7,7 @@ import { deleteByForce, renewPod } from "./in-instance.ts";
 /** Faults of standbys, which a primary goes on without as far as its synchronous replication lets it. */
 export const standbyFaults: Readonly<Record<string, Fault>> = {
   "standby-deleted": {
-    about: "the pod of one standby is deleted by force",
+    about: "the pod of one standby is force-deleted",
     holdSeconds: 0,
     make: async (scene) => {
       await deleteByForce(scene.cluster.namespace, firstStandby(scene).name);
@@ -15,7 +15,7 @@ export const standbyFaults: Readonly<Record<string, Fault>> = {
     },
   },
   "standbys-deleted": {
-    about: "the pods of all standbys are deleted by force",
+    about: "the pods of all standbys are force-deleted",
     holdSeconds: 0,
     make: async ({ cluster, standbys }) => {
       await deleteByForce(cluster.namespace, ...standbys.map(({ name }) => name));
@@ -23,12 +23,12 @@ export const standbyFaults: Readonly<Record<string, Fault>> = {
     },
   },
   "standby-frozen": {
-    about: "everything in one standby's container stands still for 25 s",
+    about: "one standby's container is frozen for 25 s",
     holdSeconds: 25,
     make: (scene) => freezeContainer(scene, firstStandby(scene)),
   },
   "standby-disk-dead": {
-    about: "the disk of one standby dies; after 30 s its pod is made anew, on a disk that works",
+    about: "the disk of one standby fails; after 30 s its pod is recreated on a working disk",
     holdSeconds: 30,
     scene: "loop",
     make: async (scene) => {

@@ -1,19 +1,19 @@
 /** What can go wrong. Each class has to come up in the seeds of a run, or the run says nothing about it. */
 export const faultClasses = [
-  "a line between two instances is cut",
-  "a line between an instance and the API server is cut",
-  "a line between an instance and the operator is cut",
-  "the line between the operator and the API server is cut",
-  "a manager stands still",
-  "a machine stands still, shorter than a lease allows for",
-  "a machine stands still, longer than a lease allows for",
-  "clocks run as differently as is assumed at most",
-  "clocks run more differently than is assumed",
-  "answers are lost or late",
+  "two instances are partitioned",
+  "an instance is partitioned from the API server",
+  "an instance is partitioned from the operator",
+  "the operator is partitioned from the API server",
+  "an instance manager is frozen",
+  "a machine is frozen, within its Lease",
+  "a machine is frozen past its Lease",
+  "clock rates differ by the assumed maximum",
+  "clock rates differ by more than is assumed",
+  "responses are lost or delayed",
   "PostgreSQL or its manager crashes",
   "a node crashes",
-  "somebody reads what is old",
-  "writes of status are lost",
+  "a read is stale",
+  "status writes are lost",
   "the lease is deleted",
   "a standby has no pod",
   "some launchers kill instead of suspending, as in the first release",
@@ -26,10 +26,8 @@ export function lineClass(a: string, b: string): FaultClass {
   const ends = [a, b];
   if (ends.includes("op")) {
     return ends.includes("api")
-      ? "the line between the operator and the API server is cut"
-      : "a line between an instance and the operator is cut";
+      ? "the operator is partitioned from the API server"
+      : "an instance is partitioned from the operator";
   }
-  return ends.includes("api")
-    ? "a line between an instance and the API server is cut"
-    : "a line between two instances is cut";
+  return ends.includes("api") ? "an instance is partitioned from the API server" : "two instances are partitioned";
 }

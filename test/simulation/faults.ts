@@ -61,7 +61,7 @@ function outOfTouch(on: FaultTargets, until: number, cut: (primary: string) => v
   if (!primary || others.length === 0 || world.now + 3_000 > until) return;
   if (world.chance(0.3)) {
     world.slow = 0.9;
-    world.count("answers are lost or late");
+    world.count("responses are lost or delayed");
     world.after(3_000, () => {
       world.slow = 0;
     });
@@ -79,7 +79,7 @@ function outOfTouch(on: FaultTargets, until: number, cut: (primary: string) => v
         "and no peers",
       );
     if (world.chance(0.4)) {
-      world.count("a manager stands still");
+      world.count("an instance manager is frozen");
       primary.pausedUntil = Math.min(until, world.now + world.between(1_000, 25_000));
     }
   });
@@ -157,7 +157,7 @@ const faults: readonly Fault[] = [
     const who = victim(on);
     const ms = on.world.between(200, 20_000);
     on.world.note(() => `FAULT ${who.name}: its manager stands still for ${Math.round(ms)} ms`);
-    on.world.count("a manager stands still");
+    on.world.count("an instance manager is frozen");
     who.pausedUntil = Math.min(until, on.world.now + ms);
   },
   (on) => {
@@ -189,7 +189,7 @@ const faults: readonly Fault[] = [
     const { world } = on;
     const [loss, slow] = [world.between(0, 0.4), world.between(0, 0.5)];
     world.note(() => `FAULT messages: ${loss.toFixed(2)} lost, ${slow.toFixed(2)} late`);
-    world.count("answers are lost or late");
+    world.count("responses are lost or delayed");
     aside(
       on,
       until,
@@ -241,9 +241,7 @@ function freeze(on: FaultTargets, until: number): void {
   const ms = Math.min(until - on.world.now, on.world.between(1_000, 35_000));
   on.world.note(() => `FAULT ${who.name}: the whole machine stands still for ${Math.round(ms)} ms`);
   on.world.count(
-    ms < toleratedFreezeMs
-      ? "a machine stands still, shorter than a lease allows for"
-      : "a machine stands still, longer than a lease allows for",
+    ms < toleratedFreezeMs ? "a machine is frozen, within its Lease" : "a machine is frozen past its Lease",
   );
   who.postgres.freeze(on.world.now + ms);
 }
@@ -270,7 +268,7 @@ const laterFaults: readonly Fault[] = [
     const reader = world.chance(0.5) ? "op" : victim(on).name;
     const ms = world.between(1_000, 20_000);
     world.note(() => `FAULT ${reader} sees for ${Math.round(ms)} ms what was`);
-    world.count("somebody reads what is old");
+    world.count("a read is stale");
     api.holdCopyOf(reader, Math.min(until, world.now + ms));
   },
   (on, until) => {
@@ -278,7 +276,7 @@ const laterFaults: readonly Fault[] = [
     const ms = world.between(2_000, 25_000);
     const writer = world.pick([...names(on), "op", "op"]);
     world.note(() => `FAULT for ${Math.round(ms)} ms writes of the status by ${writer} are lost`);
-    world.count("writes of status are lost");
+    world.count("status writes are lost");
     api.loseWritesOf(writer, Math.min(until, world.now + ms));
   },
   // The old copy counts when something else happens: the primary is lost, or somebody asks for another.
@@ -286,7 +284,7 @@ const laterFaults: readonly Fault[] = [
     const { world, api } = on;
     const who = victim(on);
     world.note(() => `FAULT ${who.name} sees what was, while its role moves on`);
-    world.count("somebody reads what is old");
+    world.count("a read is stale");
     api.holdCopyOf(who.name, Math.min(until, world.now + world.between(5_000, 25_000)));
     world.after(world.between(0, 4_000), () => switchOver(on, world.pick(names(on))));
   },
@@ -308,7 +306,7 @@ const laterFaults: readonly Fault[] = [
     const { world, api } = on;
     const former = on.managers.find((it) => it.postgres.writable);
     if (!former?.up || on.managers.length === 1 || world.now + 12_000 > until) return;
-    world.count("somebody reads what is old");
+    world.count("a read is stale");
     api.holdCopyOf(former.name, until);
     switchOver(on, world.pick(names(on).filter((name) => name !== former.name)));
     former.terminate("fast", "FAULT a signal, and it sees what was before the switchover");
@@ -323,7 +321,7 @@ const laterFaults: readonly Fault[] = [
     const primary = on.managers.find((it) => it.postgres.writable);
     if (!primary?.up || on.managers.length === 1 || world.now + 12_000 > until) return;
     world.note(() => `FAULT ${primary.name} sees what was, and its container is killed`);
-    world.count("somebody reads what is old");
+    world.count("a read is stale");
     world.count("PostgreSQL or its manager crashes");
     api.holdCopyOf(primary.name, until);
     primary.killContainer(world.between(500, 8_000));

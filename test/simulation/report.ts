@@ -7,7 +7,7 @@ export const calmSeeds = (seeds: number) => Math.ceil(seeds / 10);
 
 /** The figures of a sweep, as the program prints them. */
 export function describeSweep({ from, seeds, acknowledged, longestMs }: Sweep): string {
-  return `${seeds} seeds from ${from}: ${acknowledged} writes acknowledged, nothing went wrong; well again at most ${longestMs / 1_000} s after the last fault`;
+  return `${seeds} seeds from ${from}: ${acknowledged} writes acknowledged, no violation; healthy again at most ${longestMs / 1_000} s after the last fault`;
 }
 
 export interface SimulationReport {
@@ -24,9 +24,9 @@ export function renderSimulation({ swept, beyond, caught }: SimulationReport): s
   const { from, seeds } = swept;
   return `# Simulated clusters
 
-Written by \`npm run simulate -- --from ${from} --seeds ${seeds} --report\`. Each seed is a cluster of one to three instances whose managers and operator follow the plans of the product, over a model of PostgreSQL's replication, of the API server and of the lines
-between them, under the faults that the seed draws. After every step it holds that no two servers acknowledge writes at once, that no acknowledged write is missing where replication is \`required\`, and that the cluster is well within
-${healthyWithinMs / 1_000} s after the last fault. Any seed is shown step by step by \`npm run simulate -- --trace SEED\`.
+Written by \`npm run simulate -- --from ${from} --seeds ${seeds} --report\`. Each seed is a cluster of one to three instances whose instance managers and operator run the product's decision functions, over a model of PostgreSQL's replication, the API server and the network,
+under random faults. The simulation checks that no two servers acknowledge writes at once, that no acknowledged write is missing where replication is \`required\`, and that the cluster is healthy within
+${healthyWithinMs / 1_000} s after the last fault. \`npm run simulate -- --trace SEED\` shows a seed step by step.
 
 ${describeSweep(swept)}.
 
@@ -37,22 +37,22 @@ ${Object.keys(disturbances)
   .map((name) => `- ${name}`)
   .join("\n")}
 
-## What goes wrong
+## Injected faults
 
 ${table(
   ["fault", "clusters"],
   [...swept.clusters].map(([fault, count]) => [fault, String(count)]),
 )}
 
-## Outside of the assumptions
-Asked for every promise there too, these break one, so that the assumptions are needed as they stand ([safety](../guide/safety.md)). Every sweep meets them too, and then only \`required\` replication promises something.
+## Outside the assumptions
+These faults break a guarantee, which shows that the [assumptions](../guide/safety.md#assumptions) are needed. Every sweep includes them, and then checks only the guarantees of \`required\` replication.
 
-${findings("what is beyond", beyond)}
+${findings("violated assumption", beyond)}
 
-## With one guard less
-Each guard of the plans is taken away in turn; a run that goes on well without it would not test it. \`npm run simulate -- --without "GUARD" --trace SEED\` shows how it comes.
+## With one guard removed
+Each guard is removed in turn, to show that the simulation detects its absence. \`npm run simulate -- --without "GUARD" --trace SEED\` shows the violation.
 
-${findings("what is taken away", caught)}
+${findings("removed guard", caught)}
 `;
 }
 

@@ -28,7 +28,7 @@ export interface Outcome {
   trace: readonly string[];
 }
 
-/** In these clocks run more differently than is assumed. */
+/** In these clock rates differ by more than is assumed. */
 export const skewedSeeds = { from: 10, by: 20 };
 
 export function isSkewedSeed(seed: number): boolean {
@@ -73,9 +73,7 @@ export function buildCluster(seed: number, options: ScenarioOptions, calm = fals
     if (isMixed && world.chance(0.5)) manager.suspends = false;
   }
   if (isMixed) world.count("some launchers kill instead of suspending, as in the first release");
-  world.count(
-    isSkewed ? "clocks run more differently than is assumed" : "clocks run as differently as is assumed at most",
-  );
+  world.count(isSkewed ? "clock rates differ by more than is assumed" : "clock rates differ by the assumed maximum");
   const [first] = managers;
   if (first) first.postgres.isPrimaryData = true;
   world.note(

@@ -57,11 +57,11 @@ export function catchBrokenPlan(name: string): Finding | undefined {
   return findSeed({ rules: brokenRules[name] ?? {} });
 }
 
-export const frozenTooLong = "a machine stands still, longer than a lease allows for" satisfies FaultClass;
+export const frozenTooLong = "a machine is frozen past its Lease" satisfies FaultClass;
 
 /** What lies outside of the assumptions, each with the first seed under which two take writes then. */
 export const beyondAssumptions = {
   [frozenTooLong]: () => findSeed({ strict: true }, (seed) => !isSkewedSeed(seed)),
-  "clocks run more differently than is assumed": () =>
+  "clock rates differ by more than is assumed": () =>
     findSeed({ strict: true }, (_, faults) => !faults.has(frozenTooLong), skewedSeeds),
 } satisfies Partial<Record<FaultClass, () => Finding | undefined>>;

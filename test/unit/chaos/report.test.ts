@@ -27,7 +27,7 @@ describe("renderReport", () => {
   test("has a line for each fault and kind of replication, under the heading of its kind", () => {
     const runs = [good, { ...good, gapSeconds: 5, overlapSeconds: 0, acknowledged: 100 }];
     const report = renderReport([...runs, { ...good, durability: "none", lost: 2 }], catalogue);
-    expect(report).toContain("3 runs, 0 of which broke a promise.");
+    expect(report).toContain("3 runs, 0 of which violated a guarantee.");
     expect(report).toContain("Not run with this design: `disk-dead`.");
     expect(report).toContain("## Pods");
     expect(report).not.toContain("## Disks");
@@ -43,15 +43,15 @@ describe("renderReport", () => {
       catalogue,
     );
     expect(line(report, "| a pod is deleted")).toContain("| 0, unknown in 1 |");
-    expect(report).toContain("2 runs, 1 of which broke a promise (last section).");
+    expect(report).toContain("2 runs, 1 of which violated a guarantee (last section).");
     expect(line(report, "| pod-deleted | required | 2026-11-30")).toContain(
       "| unknown | the cluster to be whole: not within 600 s. |",
     );
   });
 
-  test("counts runs of faults that are not made any more", () => {
+  test("counts runs of faults that are no longer injected", () => {
     expect(renderReport([{ ...good, fault: "flood" }], catalogue)).toContain(
-      "1 are of faults that are not made any more",
+      "1 are of faults that are no longer injected",
     );
   });
 });
