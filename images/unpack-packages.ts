@@ -83,8 +83,8 @@ export async function unpackDebianPackages(
       "APT::Architecture": arch,
       "APT::Architectures": arch,
     }).flatMap(([name, value]) => ["-o", `${name}=${value}`]);
-    await apt.get(...settings, "update", "--error-on=any");
-    await apt.get(...settings, "download", ...names);
+    await apt.get("update", "--error-on=any", ...settings);
+    await apt.get("download", ...names, ...settings);
   });
 }
 
