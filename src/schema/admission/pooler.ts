@@ -1,4 +1,5 @@
 import type { Pooler } from "../../api/generated/pooler.ts";
+import { pgbouncerName } from "../../api/pooler.ts";
 import { pauseLimitWarnings } from "../../api/pooler-pause.ts";
 import { type FieldIssue, invalid, required } from "./field-issue.ts";
 import { pgbouncerParameters } from "./pgbouncer-parameters.ts";
@@ -48,11 +49,15 @@ export function poolerWarnings(pooler: Pooler): string[] {
   ];
 }
 
-/** Fields of the templates that the operator has to decide itself. */
-function ignoredFieldWarnings({ metadata, spec: { template, serviceTemplate } }: Pooler): string[] {
+/** Fields that the operator, or another field, overrides. */
+function ignoredFieldWarnings({ metadata, spec: { template, serviceTemplate, pgbouncer } }: Pooler): string[] {
   const bootstrap = template?.spec?.initContainers?.find((it) => it.name === "bootstrap-controller");
+  const image = template?.spec?.containers?.find((it) => it.name === pgbouncerName)?.image;
+  const imageWins = "the container pgbouncer in spec.template has an image";
   const isOther = (name: string | undefined) => Boolean(name) && name !== metadata.name;
   const fields: [given: unknown, path: string, why: string][] = [
+    [image && pgbouncer?.image, "pgbouncer.image", imageWins],
+    [image && pgbouncer?.imageCatalogRef, "pgbouncer.imageCatalogRef", imageWins],
     [isOther(template?.metadata?.name), "template.metadata.name", "pods are named after the Pooler"],
     [template?.spec?.serviceAccountName, "template.spec.serviceAccountName", "use spec.serviceAccountName"],
     [template?.spec?.serviceAccount, "template.spec.serviceAccount", "use spec.serviceAccountName"],
@@ -70,7 +75,7 @@ function ignoredFieldWarnings({ metadata, spec: { template, serviceTemplate } }:
 function checkPgbouncer(pooler: Pooler): FieldIssue[] {
   const { pgbouncer, monitoring } = pooler.spec;
   if (!pgbouncer) return [invalid("spec.pgbouncer", null, "required pgbouncer configuration")];
-  const { authQuery, authQuerySecret, parameters = {}, clientTLSSecret } = pgbouncer;
+  const { authQuery, authQuerySecret, parameters = {}, clientTLSSecret, serverTLSSecret } = pgbouncer;
   const path = "spec.pgbouncer";
   return [
     ...when(
@@ -78,7 +83,7 @@ function checkPgbouncer(pooler: Pooler): FieldIssue[] {
       invalid(`${path}.authQuery`, authQuery ?? "", "must specify an auth query when providing an auth query secret"),
     ),
     ...when(
-      Boolean(authQuery) && !authQuerySecret?.name,
+      Boolean(authQuery) && !authQuerySecret?.name && !serverTLSSecret?.name,
       invalid(
         `${path}.authQuerySecret.name`,
         authQuerySecret?.name ?? "",

@@ -190,6 +190,7 @@ describe("Pooler", () => {
         'spec.pgbouncer.authQuerySecret.name: Invalid value: "": must specify an existing auth query secret when providing an auth query secret',
       ],
     ],
+    ["a query with a certificate of its own", aPooler({ authQuery: "q", serverTLSSecret: { name: "s" } }), []],
     [
       "reserved settings",
       aPooler({ parameters: { listen_port: "1" } }),
@@ -215,6 +216,19 @@ describe("Pooler", () => {
     expect(issue).toMatchObject({ path: "spec.pgbouncer.clientTLSSecret", kind: "Required" });
     expect(issue?.message).toMatch(/^clientTLSSecret is required when spec\.monitoring\.tls\.enabled is true and/);
     expect(validatePooler(aPooler({ clientTLSSecret: { name: "t" } }, { monitoring }))).toEqual([]);
+  });
+
+  test("warns of an image that the template overrides", () => {
+    const withImageIn = (name: string) => ({ template: { spec: { containers: [{ name, image: "other" }] } } });
+    const imageCatalogRef = { kind: "ImageCatalog", name: "images", key: "pgbouncer" };
+    expect(poolerWarnings(aPooler({ image: "own" }, withImageIn("pgbouncer")))).toEqual([
+      "spec.pgbouncer.image is overridden: the container pgbouncer in spec.template has an image",
+    ]);
+    expect(poolerWarnings(aPooler({ imageCatalogRef }, withImageIn("pgbouncer")))).toEqual([
+      expect.stringContaining("spec.pgbouncer.imageCatalogRef is overridden"),
+    ]);
+    expect(poolerWarnings(aPooler({ image: "own" }, withImageIn("sidecar")))).toEqual([]);
+    expect(poolerWarnings(aPooler({}, withImageIn("pgbouncer")))).toEqual([]);
   });
 
   test("warns of manual integration and deprecated fields", () => {
