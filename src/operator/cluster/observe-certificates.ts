@@ -25,12 +25,26 @@ export function observeCertificates(
   const names = secretNames(cluster);
   const serverCa = secrets.get(names.serverCa);
   const clientCa = secrets.get(names.clientCa);
-  return new Map<string, ObservedCertificate>([
+  const authorities = new Map<string, ObservedCertificate>([
     [names.serverCa, serverCa ? authorityIn(serverCa) : { kind: "absent" }],
     [names.clientCa, clientCa ? authorityIn(clientCa) : { kind: "absent" }],
-    [names.serverTls, leafIn(secrets.get(names.serverTls), serverCa, "server", now)],
-    [names.replicationTls, leafIn(secrets.get(names.replicationTls), clientCa, "client", now)],
-    [names.pooler, leafIn(secrets.get(names.pooler), clientCa, "client", now)],
+  ]);
+  const leaf = (
+    name: string,
+    signer: Secret | undefined,
+    usage: LeafRequest["usage"],
+  ): [string, ObservedCertificate] => {
+    const found = leafIn(secrets.get(name), signer, usage, now);
+    const authority = authorities.get(name);
+    if (!authority || found.kind !== "present") return [name, found];
+    // A Secret of cert-manager's holds both a leaf and its authority, and the leaf's key signs nothing.
+    return [name, { ...found, hasKey: authority.kind === "present" && authority.hasKey }];
+  };
+  return new Map([
+    ...authorities,
+    leaf(names.serverTls, serverCa, "server"),
+    leaf(names.replicationTls, clientCa, "client"),
+    leaf(names.pooler, clientCa, "client"),
   ]);
 }
 

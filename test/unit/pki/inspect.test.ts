@@ -6,6 +6,7 @@ import type { KeyPair } from "../../../src/build/certificate-secrets.ts";
 import { type LeafRequest, planCertificates, serverDnsNames } from "../../../src/build/certificates.ts";
 import { defaultBuildContext } from "../../../src/build/context.ts";
 import { encodeData } from "../../../src/build/credentials.ts";
+import { observeCertificates } from "../../../src/operator/cluster/observe-certificates.ts";
 import { certificateFacts, parseCertificates, publicKeyFingerprint } from "../../../src/pki/certificate.ts";
 import { issueCertificate } from "../../../src/pki/certificate-action.ts";
 import { inspectAuthority, inspectLeaf } from "../../../src/pki/inspect.ts";
@@ -16,7 +17,6 @@ import {
   renewAuthority,
   renewLeaf,
 } from "../../../src/pki/issue.ts";
-import { certificateSecretNames, observeCertificates } from "../../../src/pki/observe.ts";
 import { signCertificate } from "../../../src/pki/x509.ts";
 
 const day = 86_400_000;
@@ -216,7 +216,7 @@ describe("a cluster's certificates", () => {
   test("are made in one pass, and the next pass is content", async () => {
     const secrets = new Map<string, Secret>();
     const planAt = (at: number) =>
-      planCertificates(cluster, observeCertificates(cluster, secrets, at), at, defaultBuildContext, { pooler: true });
+      planCertificates(cluster, observeCertificates(secrets, cluster, at), at, defaultBuildContext, { pooler: true });
     const carryOut = async (at: number) => {
       for (const action of planAt(at).actions) {
         const current = secrets.get(action.secret);
@@ -237,7 +237,6 @@ describe("a cluster's certificates", () => {
     ]);
     await carryOut(now);
     expect([...secrets.keys()]).toEqual(["db-ca", "db-server", "db-replication", "db-pooler"]);
-    expect(certificateSecretNames(cluster)).toEqual(["db-ca", "db-server", "db-replication", "db-pooler"]);
     expect(planAt(now)).toMatchObject({ actions: [], failures: [], warnings: [] });
 
     const keys = () => [...secrets.values()].map(({ data }) => data?.["ca.key"] ?? data?.["tls.key"]);
@@ -263,6 +262,25 @@ describe("a cluster's certificates", () => {
     ]);
     await carryOut(later);
     expect(planAt(later).actions).toEqual([]);
+  });
+
+  test("may have their authority in the same Secret, which signs only with its ca.key", async () => {
+    const client = await createLeaf(
+      authority,
+      { commonName: "streaming_replica", usage: "client", dnsNames: [] },
+      validity,
+    );
+    const texts = { "ca.crt": authority.certificate, "tls.crt": client.certificate, "tls.key": client.privateKey };
+    const certificates = { clientCASecret: "own", replicationTLSSecret: "own" };
+    const own = { ...cluster, spec: { ...cluster.spec, certificates } };
+    const planWith = (more: Record<string, string>, pooler: boolean) => {
+      const observed = observeCertificates(new Map([["own", secret({ ...texts, ...more })]]), own, now);
+      const { actions, failures } = planCertificates(own, observed, now, defaultBuildContext, { pooler });
+      return { signs: actions.some((it) => it.secret === "db-pooler"), failures };
+    };
+    expect(planWith({}, false)).toEqual({ signs: false, failures: [] });
+    expect(planWith({}, true)).toEqual({ signs: false, failures: [expect.stringContaining("own has no ca.key")] });
+    expect(planWith({ "ca.key": authority.privateKey }, true)).toEqual({ signs: true, failures: [] });
   });
 
   test("name what is missing to issue one", async () => {
