@@ -10,7 +10,7 @@ import { mayGetDefaultCpu } from "./default-cpu.ts";
 import { firstPrimarySources, isFirstBoot, isPrimaryWell, planInstanceJob } from "./instance-jobs.ts";
 import { hasPrepared, instanceOfJob, isJobComplete } from "./jobs.ts";
 import { draftCluster, type Pass, recordEvent, setPhase, type Wait } from "./pass.ts";
-import { isActivePod, isAlivePod, isEndedPod, isReadyPod, roleOf, startProblem, unschedulableMessage } from "./pods.ts";
+import { isActivePod, isAlivePod, isEndedPod, isReadyPod, roleOf, startProblem } from "./pods.ts";
 import { reportProblems } from "./problems.ts";
 import { buildGrownPvc, snapshotSource, sourceBackup } from "./replica-volumes.ts";
 import type { ClassifiedVolumes, VolumeGroup } from "./volumes.ts";
@@ -190,9 +190,4 @@ export function waitForActivePods(pass: Pass): Wait | null {
     reportProblems(pass, phases.waitingForInstances, text, problems);
   }
   return { requeueAfterMs: 1_000, because: `${idle.map((it) => it.metadata.name).join(", ")} not active yet` };
-}
-
-/** Unschedulable pods whose spec is outdated are made again: the new spec may fit. */
-export function unschedulablePods(pass: Pass): Pod[] {
-  return pass.observed.pods.filter((it) => unschedulableMessage(it) !== undefined);
 }
