@@ -91,14 +91,20 @@ function completed(
   const extensions: Extension[] = [];
   for (const extension of wanted) {
     const catalogued = offered?.find((it) => it.name === extension.name);
-    const image = { ...catalogued?.image, ...extension.image };
+    const image = overridden(catalogued?.image, extension.image ?? {});
     if (!image.reference) {
       const reason = `cannot retrieve extensions for image ${base.image}: extension "${extension.name}" has no image, set image.reference or use a catalog that offers it`;
       return { kind: "failed", reason };
     }
-    extensions.push({ ...catalogued, ...extension, image });
+    extensions.push({ ...overridden(catalogued, extension), image });
   }
   return { kind: "resolved", info: { ...base, extensions } };
+}
+
+/** As in CloudNativePG, an empty text or list in the Cluster leaves the catalog's value in place. */
+function overridden<T extends object>(catalogued: T | undefined, own: T): T {
+  const given = Object.entries(own).filter(([, value]) => value?.length !== 0);
+  return { ...own, ...catalogued, ...Object.fromEntries(given) };
 }
 
 function sameExtensions(a: readonly Extension[] | undefined, b: readonly Extension[] | undefined): boolean {

@@ -193,11 +193,17 @@ function ofSomebodyElse(lease: Lease | undefined): Lease {
 }
 
 describe("the image", () => {
+  const offered = {
+    name: "gis",
+    image: { reference: "example.org/gis:1", pullPolicy: "Always" },
+    ld_library_path: ["system"],
+    env: [{ name: "A", value: "1" }],
+  };
   const catalog = {
     apiVersion: "postgresql.cnpg.io/v1" as const,
     kind: "ImageCatalog" as const,
     metadata: { name: "cat", namespace: "ns" },
-    spec: { images: [{ major: 17, image: "example.org/catalogued:17" }] },
+    spec: { images: [{ major: 17, image: "example.org/catalogued:17", extensions: [offered] }] },
   };
   const ref = (major: number, kind = "ImageCatalog") => ({ apiGroup: "postgresql.cnpg.io", kind, name: "cat", major });
 
@@ -207,6 +213,18 @@ describe("the image", () => {
     const imageCatalogs = new Map([["cat", catalog]]);
     return plan({ ...cluster, spec: { ...rest, ...spec } as Cluster["spec"] }, { ...observed, imageCatalogs }).status;
   }
+
+  it.each([
+    [{}, {}],
+    [{ image: { reference: "", pullPolicy: "" }, ld_library_path: [], env: [] }, {}],
+    [
+      { image: { reference: "own:2" }, ld_library_path: ["own"], bin_path: ["bin"] },
+      { image: { reference: "own:2", pullPolicy: "Always" }, ld_library_path: ["own"], bin_path: ["bin"] },
+    ],
+  ])("has the catalog's extension, with what %j really sets", (given, changed) => {
+    const status = imageOf({ imageCatalogRef: ref(17), postgresql: { extensions: [{ name: "gis", ...given }] } });
+    expect(status.pgDataImageInfo?.extensions).toEqual([{ ...offered, ...changed }]);
+  });
 
   it("comes from a catalog", () => {
     expect(imageOf({ imageCatalogRef: ref(17) }).image).toBe("example.org/catalogued:17");
