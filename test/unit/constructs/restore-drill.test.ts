@@ -50,4 +50,5 @@ it.each([
     { backup, restoreDrill: { spec: { resources: { requests: { cpu: "2" }, limits: { cpu: "1" } } } } },
     "must not exceed",
   ],
+  [{ backup, restoreDrill: { spec: { resources: { claims: [{ name: "gpu" }] } } } }, "has no resourceClaims"],
 ])("refuses %j", (props, message) => expect(() => synth(props)).toThrow(message));
