@@ -55,7 +55,8 @@ export function inheritedMetadata(cluster: Cluster, context: BuildContext): Meta
   };
 }
 
-function selectKeys(map: Record<string, string> | undefined, globs: readonly string[]): Record<string, string> {
+/** The entries whose keys match one of the patterns. */
+export function selectKeys(map: Record<string, string> | undefined, globs: readonly string[]): Record<string, string> {
   return Object.fromEntries(Object.entries(map ?? {}).filter(([key]) => globs.some((glob) => matchesGlob(glob, key))));
 }
 

@@ -29,6 +29,9 @@ export function expectedSnapshots(backup: Backup, cluster: Cluster, pod: Pod): E
 /** Labels of a claim that become annotations: whoever selects an instance's objects by them does not mean its backups. */
 const movedKeys: readonly string[] = [labels.instanceName, labels.instanceRole, labels.legacyRole, labels.pvcRole];
 
+/** Annotations in which Kubernetes and the operator keep the state of a claim; it is not that of its snapshot. */
+const claimState = /^([^/]+\.)?(kubernetes\.io|cnpg\.io|cnpg-ts\.dev)\//;
+
 /** The VolumeSnapshot of one volume (reference: backups §5.5); `controlText` is what `pg_controldata` prints in the pod. */
 export function buildVolumeSnapshot(
   backup: Backup,
@@ -40,6 +43,7 @@ export function buildVolumeSnapshot(
   const { timeline, redoWalFile } = parseControlData(facts.controlText);
   const instance = backup.status?.instanceID?.podName ?? "";
   const ofClaim = Object.entries({ ...facts.claim?.metadata.labels, ...pvcLabels(volume, instance) });
+  const notes = Object.entries(facts.claim?.metadata.annotations ?? {}).filter(([key]) => !claimState.test(key));
   const day = facts.now.toISOString().slice(0, 10).replaceAll("-", "");
   const className = snapshotClass(cluster, volume);
   return {
@@ -61,6 +65,8 @@ export function buildVolumeSnapshot(
         [snapshotLabels.year]: day.slice(0, 4),
       }),
       annotations: present<Record<string, string>>({
+        ...Object.fromEntries(notes),
+        ...cluster.spec.inheritedMetadata?.annotations,
         ...settings?.annotations,
         ...Object.fromEntries(ofClaim.filter(([key]) => movedKeys.includes(key))),
         [snapshotAnnotations.backupUid]: backup.metadata.uid,

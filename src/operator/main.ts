@@ -201,6 +201,7 @@ export async function runOperator(options: OperatorOptions, signal: AbortSignal)
     api,
     stores,
     events: backupEvents,
+    context: facts.operator.context,
     clock,
     random: options.random,
     logger,

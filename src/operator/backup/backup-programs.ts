@@ -3,6 +3,7 @@ import { isBackupDone, isBackupExecuting } from "../../api/backup-phases.ts";
 import type { Backup } from "../../api/generated/backup.ts";
 import type { Cluster } from "../../api/generated/cluster.ts";
 import { labels } from "../../api/labels.ts";
+import type { BuildContext } from "../../build/context.ts";
 import { isChildOf } from "../../plan/backup/plan-scheduled-backup.ts";
 import type { HookVerdict } from "../../plan/cluster/observed-plugins.ts";
 import type { Clock, Random } from "../../ports/clock.ts";
@@ -44,6 +45,7 @@ export interface BackupProgramsOptions {
     signal: AbortSignal,
   ): Promise<HookVerdict>;
   volumeSnapshots: boolean;
+  context: BuildContext;
   /** IANA name of the zone in which schedules are meant; asked for late, because zones take memory. */
   timeZone: () => string;
 }

@@ -1,5 +1,6 @@
 import type { Backup } from "../../api/generated/backup.ts";
 import type { ScheduledBackup } from "../../api/generated/scheduledbackup.ts";
+import type { BuildContext } from "../../build/context.ts";
 import { resources } from "../../kube/resources.ts";
 import type { BackupEvent } from "../../plan/backup/plan-backup.ts";
 import { isChildOf, planScheduledBackup, type ScheduledBackupStatus } from "../../plan/backup/plan-scheduled-backup.ts";
@@ -14,6 +15,7 @@ export interface ScheduledBackupReconcilerOptions {
   stores: OperatorStores;
   events: EventSink;
   clock: Clock;
+  context: BuildContext;
   validate(scheduled: ScheduledBackup): string | null;
   /** IANA name of the zone in which schedules are meant. */
   timeZone: () => string;
@@ -31,6 +33,7 @@ export function createScheduledBackupReconciler(options: ScheduledBackupReconcil
       backups: options.stores.backups.list(namespace),
       cluster: options.stores.clusters.get({ namespace, name: scheduled.spec.cluster.name }),
       timeZone: options.timeZone(),
+      context: options.context,
     };
     const decision = planScheduledBackup(scheduled, observed, new Date(options.clock.now()));
     if (decision.kind === "create") {

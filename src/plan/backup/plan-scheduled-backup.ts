@@ -4,6 +4,8 @@ import type { Cluster } from "../../api/generated/cluster.ts";
 import type { ScheduledBackup } from "../../api/generated/scheduledbackup.ts";
 import { annotations, labels } from "../../api/labels.ts";
 import { deadlineAnnotations } from "../../api/volume-snapshot.ts";
+import type { BuildContext } from "../../build/context.ts";
+import { inheritedMetadata, selectKeys } from "../../build/metadata.ts";
 import { formatSeconds } from "../cluster/timestamps.ts";
 import { scheduledBackupName, scheduleLabel } from "./backup-names.ts";
 import type { BackupEvent } from "./plan-backup.ts";
@@ -19,6 +21,7 @@ export interface ObservedSchedule {
   cluster: Cluster | undefined;
   /** IANA name of the zone in which the schedule is meant. */
   timeZone: string;
+  context: BuildContext;
 }
 
 export type ScheduleDecision =
@@ -121,7 +124,7 @@ function create(
   immediate: boolean,
   nextScheduleTime: string,
 ): ScheduleDecision {
-  const backup = buildBackup(scheduled, observed.cluster, slot, immediate);
+  const backup = buildBackup(scheduled, observed, slot, immediate);
   const refused = { lastCheckTime: formatSeconds(now), nextScheduleTime };
   const status = { ...refused, lastScheduleTime: formatSeconds(slot) };
   const events = [
@@ -137,11 +140,23 @@ function tell(what: string, time: string): BackupEvent {
   return { type: "Normal", reason: "BackupSchedule", message };
 }
 
-function buildBackup(scheduled: ScheduledBackup, cluster: Cluster | undefined, slot: Date, immediate: boolean): Backup {
+function buildBackup(
+  scheduled: ScheduledBackup,
+  { cluster, context }: ObservedSchedule,
+  slot: Date,
+  immediate: boolean,
+): Backup {
   const { metadata, spec } = scheduled;
   const { schedule: _, suspend: __, immediate: ___, backupOwnerReference: ____, ...copied } = spec;
   const owner = ownerOf(scheduled, cluster);
   const deadline = deadlineAnnotations.map((key) => metadata.annotations?.[key]).find((it) => it !== undefined);
+  const inherited =
+    cluster && spec.backupOwnerReference === "cluster" ? inheritedMetadata(cluster, context) : undefined;
+  const notes = {
+    ...selectKeys(metadata.annotations, context.inheritedAnnotations),
+    ...inherited?.annotations,
+    ...(deadline === undefined ? {} : { [deadlineAnnotations[0]]: deadline }),
+  };
   return {
     apiVersion: "postgresql.cnpg.io/v1",
     kind: "Backup",
@@ -149,11 +164,12 @@ function buildBackup(scheduled: ScheduledBackup, cluster: Cluster | undefined, s
       name: scheduledBackupName(metadata.name ?? "", slot),
       ...(metadata.namespace === undefined ? {} : { namespace: metadata.namespace }),
       labels: {
+        ...inherited?.labels,
         [labels.cluster]: scheduleLabel(spec.cluster.name),
         [scheduledBackupLabels.immediate]: String(immediate),
         [scheduledBackupLabels.scheduledBackup]: scheduleLabel(metadata.name ?? ""),
       },
-      ...(deadline === undefined ? {} : { annotations: { [deadlineAnnotations[0]]: deadline } }),
+      ...(Object.keys(notes).length > 0 ? { annotations: notes } : {}),
       ...(owner ? { ownerReferences: [owner] } : {}),
     },
     spec: copied,

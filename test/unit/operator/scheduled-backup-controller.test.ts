@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { ScheduledBackup } from "../../../src/api/generated/scheduledbackup.ts";
+import { defaultBuildContext } from "../../../src/build/context.ts";
 import { resources } from "../../../src/kube/resources.ts";
 import {
   createScheduledBackupReconciler,
@@ -34,6 +35,7 @@ function setUp() {
     clock,
     validate: () => null,
     timeZone: () => "UTC",
+    context: defaultBuildContext,
   };
   const run = () => createScheduledBackupReconciler(options)("shop/nightly", new AbortController().signal);
   const status = () => api.peek(resources.scheduledBackups, key)?.status;

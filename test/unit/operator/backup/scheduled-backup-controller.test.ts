@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Backup } from "../../../../src/api/generated/backup.ts";
 import type { ScheduledBackup } from "../../../../src/api/generated/scheduledbackup.ts";
+import { defaultBuildContext } from "../../../../src/build/context.ts";
 import { resources } from "../../../../src/kube/resources.ts";
 import { createScheduledBackupReconciler } from "../../../../src/operator/backup/scheduled-backup-controller.ts";
 import { KubeError } from "../../../../src/ports/kube-api.ts";
@@ -44,6 +45,7 @@ async function pass(): Promise<unknown> {
     clock,
     validate: () => null,
     timeZone: () => "UTC",
+    context: defaultBuildContext,
   });
   const outcome = await reconcile("ns/daily", started.signal).catch((error: unknown) => error);
   await clock.settle();

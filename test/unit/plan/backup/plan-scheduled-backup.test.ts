@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import type { Backup } from "../../../../src/api/generated/backup.ts";
 import type { Cluster } from "../../../../src/api/generated/cluster.ts";
 import type { ScheduledBackup } from "../../../../src/api/generated/scheduledbackup.ts";
+import { defaultBuildContext } from "../../../../src/build/context.ts";
 import { type ObservedSchedule, planScheduledBackup } from "../../../../src/plan/backup/plan-scheduled-backup.ts";
 
 const now = new Date("2026-11-30T10:00:30Z");
@@ -19,12 +20,14 @@ const cluster = {
   apiVersion: "postgresql.cnpg.io/v1",
   kind: "Cluster",
   metadata: { name: "c", uid: "uid-c" },
+  spec: { instances: 1 },
 } as Cluster;
 const observed = (fields: Partial<ObservedSchedule> = {}): ObservedSchedule => ({
   invalid: null,
   backups: [],
   cluster,
   timeZone: "UTC",
+  context: defaultBuildContext,
   ...fields,
 });
 const child = (phase: string, immediate = "false"): Backup => ({
@@ -160,6 +163,32 @@ describe("planScheduledBackup", () => {
     const references = decision.kind === "create" ? decision.backup.metadata.ownerReferences : "no backup";
     const reference = owner && { apiVersion: "postgresql.cnpg.io/v1", ...owner, controller: true };
     expect(references).toEqual(reference && [reference]);
+  });
+
+  it.each([
+    [
+      "cluster",
+      { team: "db", tier: "1" },
+      { audit: "yes", prune: "no", "cnpg.io/operatorVersion": expect.any(String) },
+    ],
+    ["self", {}, { audit: "yes" }],
+  ] as const)("passes inherited metadata on to backups that %s owns", (backupOwnerReference, labels, annotations) => {
+    const scheduled = aSchedule({ immediate: true, backupOwnerReference });
+    scheduled.metadata.annotations = { audit: "yes", other: "x" };
+    const fixed = { labels: { team: "db", "cnpg.io/scheduled-backup": "other" }, annotations: { prune: "no" } };
+    const facts = observed({
+      cluster: {
+        ...cluster,
+        metadata: { ...cluster.metadata, labels: { tier: "1", other: "x" } },
+        spec: { instances: 1, inheritedMetadata: fixed },
+      },
+      context: { ...defaultBuildContext, inheritedLabels: ["tier"], inheritedAnnotations: ["aud*"] },
+    });
+    const decision = planScheduledBackup(scheduled, facts, now);
+    const metadata = decision.kind === "create" ? decision.backup.metadata : {};
+    const own = { "cnpg.io/cluster": "c", "cnpg.io/immediateBackup": "true", "cnpg.io/scheduled-backup": "nightly" };
+    expect(metadata.labels).toEqual({ ...labels, ...own });
+    expect(metadata.annotations).toEqual(annotations);
   });
 
   it("tells of a schedule without a time, and of one that is none", () => {

@@ -259,3 +259,21 @@ it.each<[number, Notes, string]>([
     kind === "fail" ? fails("asleep") : { pluginMetadata },
   );
 });
+
+it("a snapshot has the annotations that its claim inherits, and none of the claim's state", () => {
+  const cluster = aCluster(ourFence, { annotations: { tier: "snapshot" } });
+  cluster.spec.inheritedMetadata = { annotations: { "app.kubernetes.io/team": "db", tier: "cluster" } };
+  const state = { "pv.kubernetes.io/bind-completed": "yes", "cnpg.io/pvcStatus": "ready", "cnpg-ts.dev/any": "x" };
+  const annotations = { "argocd.argoproj.io/sync-options": "Prune=false", ...state };
+  const step = plan({
+    cluster,
+    claims: [{ apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "c-1", annotations } }],
+  });
+  const notes = step.kind === "create" ? step.snapshots[0]?.metadata.annotations : undefined;
+  expect(notes).toMatchObject({
+    "argocd.argoproj.io/sync-options": "Prune=false",
+    "app.kubernetes.io/team": "db",
+    tier: "snapshot",
+  });
+  expect(Object.keys(notes ?? {}).filter((key) => key in state)).toEqual([]);
+});
