@@ -17,7 +17,7 @@ const addons: Readonly<Record<string, string>> = {
 const sdks: Readonly<Record<string, RegExp>> = {
   "azure.cjs": /^@(azure|typespec)\//,
   "x509.cjs": /^(@peculiar\/|reflect-metadata$)/,
-  "google.cjs": /^(@google-cloud\/|(google-auth-library|gaxios|gcp-metadata|teeny-request)($|\/))/,
+  "google.cjs": /^(@google-cloud\/|(fast-xml-parser|google-auth-library|gaxios|gcp-metadata|teeny-request)($|\/))/,
 };
 
 /** What the bundles refer to, by file name in modules/. */

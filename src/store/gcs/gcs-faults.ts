@@ -1,5 +1,6 @@
 import type { ObjectStoreErrorKind } from "../../ports/object-store.ts";
 import { parseObject, reasonOf, StoreFault } from "../store-calls.ts";
+import { childText, parseDocument } from "./xml-document.ts";
 
 interface ErrorDocument {
   code?: unknown;
@@ -19,7 +20,7 @@ const multipartKinds = new Map<string, ObjectStoreErrorKind>([
  * means for this request when the text does not say; a 404 in any other form is a proxy's.
  */
 export function toGcsFault(status: number, text: string, missing: ObjectStoreErrorKind = "unavailable"): StoreFault {
-  const code = /<Error>\s*<Code>(\w+)<\/Code>/.exec(text)?.[1] ?? "";
+  const code = childText(parseDocument(text, "Error"), "Code");
   const ofUpload = multipartKinds.get(code);
   if (ofUpload) return new StoreFault(ofUpload, `HTTP ${status} ${code}`, status);
   const error = parseObject(text)["error"] as ErrorDocument | undefined;

@@ -3,7 +3,8 @@ import { ObjectStoreError, type PutResult, type PutStreamOptions } from "../../p
 import type { PartQueue } from "../send-parts.ts";
 import { ignoreKind, StoreFault } from "../store-calls.ts";
 import type { GcsCall, GcsSession } from "./gcs-session.ts";
-import { elements, isDocument, sendXml } from "./gcs-xml.ts";
+import { requestDocument, sendXml } from "./gcs-xml.ts";
+import { childText } from "./xml-document.ts";
 
 const leastPartBytes = 5 * 1024 * 1024;
 /** Up to the default of `data.jobs`, a resumable upload is used: it needs no further permissions, and its object has an MD5. */
@@ -41,8 +42,7 @@ export class GcsMultipart {
     try {
       const request = { method: "POST", key, query: { uploads: "" }, headers, body: "" };
       const call = { operation: "CREATE UPLOAD", key, signal };
-      const { body } = await sendXml(session, call, request, isDocument("InitiateMultipartUploadResult"));
-      const [id] = elements(body, "UploadId");
+      const id = childText(await requestDocument(session, call, request, "InitiateMultipartUploadResult"), "UploadId");
       return id ? new GcsMultipart(session, key, options, id, token) : undefined;
     } catch (error) {
       if (!(error instanceof ObjectStoreError)) throw error;
@@ -113,7 +113,7 @@ export class GcsMultipart {
       headers: { "content-type": "application/xml" },
       body,
     };
-    const refusal = await sendXml(session, call, request, isDocument("CompleteMultipartUploadResult")).then(
+    const refusal = await requestDocument(session, call, request, "CompleteMultipartUploadResult").then(
       () => undefined,
       (error: unknown) => {
         if (error instanceof ObjectStoreError && error.kind === "invalid") return error;

@@ -1,7 +1,8 @@
 import { ObjectStoreError } from "../../ports/object-store.ts";
 import { abortUpload } from "./gcs-multipart.ts";
 import type { GcsSession } from "./gcs-session.ts";
-import { elements, isDocument, sendXml } from "./gcs-xml.ts";
+import { requestDocument } from "./gcs-xml.ts";
+import { children, childText } from "./xml-document.ts";
 
 /**
  * Aborts the multipart uploads under a prefix that have received no part since a point in time; returns their number. The
@@ -10,16 +11,17 @@ import { elements, isDocument, sendXml } from "./gcs-xml.ts";
 export async function abortStaleUploads(session: GcsSession, prefix: string, sinceMs: number): Promise<number> {
   const request = { method: "GET", key: "", query: { uploads: "", prefix, "encoding-type": "url" } };
   const call = { operation: "LIST UPLOADS", key: prefix };
-  const listing = await sendXml(session, call, request, isDocument("ListMultipartUploadsResult")).catch(
+  const listing = await requestDocument(session, call, request, "ListMultipartUploadsResult").catch(
     (error: unknown) => {
       // Most buckets never see such an upload, and their credentials need not be allowed to look for one.
       if (!(error instanceof ObjectStoreError)) throw error;
+      return undefined;
     },
   );
   let aborted = 0;
-  for (const upload of elements(listing?.body ?? "", "Upload")) {
-    const [encoded = "", id = "", initiated = ""] = ["Key", "UploadId", "Initiated"].map(
-      (name) => elements(upload, name)[0],
+  for (const upload of children(listing, "Upload")) {
+    const [encoded = "", id = "", initiated = ""] = ["Key", "UploadId", "Initiated"].map((name) =>
+      childText(upload, name),
     );
     const key = decodeURIComponent(encoded.replaceAll("+", " "));
     if (!key.startsWith(prefix) || !(Date.parse(initiated) < sinceMs) || !(await isIdle(session, key, id, sinceMs)))
@@ -34,10 +36,10 @@ async function isIdle(session: GcsSession, key: string, uploadId: string, sinceM
   let marker: string | undefined;
   do {
     const request = { method: "GET", key, query: { uploadId, ...(marker ? { "part-number-marker": marker } : {}) } };
-    const { body } = await sendXml(session, { operation: "LIST PARTS", key }, request, isDocument("ListPartsResult"));
-    if (!elements(body, "LastModified").every((time) => Date.parse(time) < sinceMs)) return false;
-    if (elements(body, "IsTruncated")[0] !== "true") return true;
-    [marker] = elements(body, "NextPartNumberMarker");
+    const page = await requestDocument(session, { operation: "LIST PARTS", key }, request, "ListPartsResult");
+    if (!children(page, "Part").every((part) => Date.parse(childText(part, "LastModified")) < sinceMs)) return false;
+    if (childText(page, "IsTruncated") !== "true") return true;
+    marker = childText(page, "NextPartNumberMarker");
   } while (marker);
   return false;
 }

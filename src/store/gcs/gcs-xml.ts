@@ -1,6 +1,7 @@
 // The XML API, which alone accepts the parts of one object over several connections. The SDK's client for it reads files only.
 import type { HttpRequest, HttpResponse } from "../http-client.ts";
 import type { GcsCall, GcsSession } from "./gcs-session.ts";
+import { parseDocument, type XmlElement } from "./xml-document.ts";
 
 export interface XmlRequest extends Omit<HttpRequest, "url"> {
   /** Empty for the bucket. */
@@ -25,12 +26,17 @@ export function sendXml(
   );
 }
 
-/** Recognises a complete document by its root element. */
-export function isDocument(root: string): (response: HttpResponse<string>) => boolean {
-  return ({ body }) => body.includes(`</${root}>`);
-}
-
-/** The contents of all elements of a name. They are IDs, times and URL-encoded keys, which hold no entities. */
-export function elements(xml: string, name: string): string[] {
-  return [...xml.matchAll(new RegExp(`<${name}>(.*?)</${name}>`, "gs"))].map(([, content = ""]) => content);
+/** As `sendXml`, for a response that must be a complete document with that root element; returns the element. */
+export async function requestDocument(
+  session: GcsSession,
+  call: GcsCall,
+  request: XmlRequest,
+  root: string,
+): Promise<XmlElement> {
+  let document: XmlElement | undefined;
+  await sendXml(session, call, request, ({ body }) => {
+    document = parseDocument(body, root);
+    return document !== undefined;
+  });
+  return document ?? "";
 }
