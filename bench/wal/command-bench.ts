@@ -12,7 +12,9 @@ import { startPostgres } from "../../test/support/postgres-server.ts";
 import { fillDatabase, psql, runClient, type ServerAddress } from "../base/data-directory.ts";
 import { seconds } from "../base/passes.ts";
 import { copyDataDirectory } from "../base/source.ts";
+import { machineCpuSeconds } from "../machine-cpu.ts";
 import { setUpPgBackRest } from "../pgbackrest.ts";
+import { cpuSeconds } from "../process-usage.ts";
 import { type Bench, median, report } from "../report.ts";
 import { type TlsStore, withTlsStore } from "../tls-store.ts";
 import { startArchivingPod } from "./archiving-pod.ts";
@@ -84,6 +86,8 @@ async function compare(s3: TlsStore, ours: Side, segments: readonly string[], ru
     const figure = { bench: "archiving", context };
     report({ ...figure, metric: "backlog archived", ...medians("seconds"), unit: "s", goal: { mostRatio: 0.6 } });
     report({ ...figure, metric: "stored", ...medians("bytes"), unit: "bytes" });
+    report({ ...figure, metric: "CPU of the store", ...medians("storeCpu"), unit: "s" });
+    report({ ...figure, metric: "CPU of the rest of the machine", ...medians("otherCpu"), unit: "s" });
   } finally {
     await server.stop();
   }
@@ -92,10 +96,13 @@ async function compare(s3: TlsStore, ours: Side, segments: readonly string[], ru
 interface Pass {
   seconds: number;
   bytes: number;
+  storeCpu: number;
+  otherCpu: number;
 }
 
 /** Removes the segments from the archive, marks them as ready, and times the server's archiver. */
-async function archiveAll({ store }: TlsStore, { server, prefix }: Side, segments: readonly string[]): Promise<Pass> {
+async function archiveAll(s3: TlsStore, { server, prefix }: Side, segments: readonly string[]): Promise<Pass> {
+  const { store } = s3;
   const stored = async () =>
     (await listAll(store, prefix)).objects.filter(({ key }) => segments.some((name) => key.includes(`/${name}`)));
   // Both archivers remember the segments that they sent last, until they are asked for another.
@@ -109,14 +116,17 @@ async function archiveAll({ store }: TlsStore, { server, prefix }: Side, segment
     await writeFile(statusFile(server, name, "ready"), "");
     await chown(statusFile(server, name, "ready"), server.user.uid, server.user.gid);
   }
+  const before = { store: cpuSeconds(s3.server.pid), machine: machineCpuSeconds() };
   const [took] = await seconds(async () => {
     process.kill(archiver, "SIGUSR1");
     await untilArchived(server, segments.at(-1) ?? "");
   });
+  const storeCpu = cpuSeconds(s3.server.pid) - before.store;
+  const otherCpu = machineCpuSeconds() - before.machine - storeCpu;
   const objects = await stored();
   if (objects.length !== segments.length)
     throw new Error(`${objects.length} of ${segments.length} segments in ${prefix}`);
-  return { seconds: took, bytes: objects.reduce((sum, { size }) => sum + size, 0) };
+  return { seconds: took, bytes: objects.reduce((sum, { size }) => sum + size, 0), storeCpu, otherCpu };
 }
 
 function statusFile(server: Side["server"], segment: string, state: "ready" | "done"): string {

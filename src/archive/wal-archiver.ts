@@ -17,6 +17,7 @@ import { Lanes } from "./lanes.ts";
 import { hashFile } from "./object-hash.ts";
 import { OwnerGuard } from "./owner-guard.ts";
 import { RecordFolder } from "./record-folder.ts";
+import { WalEfforts } from "./wal-efforts.ts";
 import { WalError } from "./wal-error.ts";
 import { inPieces, uploadWal } from "./wal-upload.ts";
 
@@ -60,6 +61,7 @@ export class WalArchiver {
   readonly #buffers: BufferPool;
   readonly #owner: OwnerGuard;
   readonly #names: KnownNames;
+  readonly #efforts: WalEfforts;
   /** What the last request allows to be uploaded unasked: nothing, or whatever follows this name. */
   #lookAheadFrom: string | undefined;
   #ready: readonly string[] = [];
@@ -81,6 +83,7 @@ export class WalArchiver {
     const { keys } = this.#settings;
     this.#owner = new OwnerGuard({ store: deps.store, keys, signal: this.#closing.signal }, deps.bulk);
     this.#names = new KnownNames(deps.store, keys);
+    this.#efforts = new WalEfforts(compression, this.#settings.level);
     this.#lanes = new Lanes(this.#settings.lanes);
   }
 
@@ -167,6 +170,7 @@ export class WalArchiver {
       signal: this.#closing.signal,
       buffers: this.#buffers,
       names: this.#names,
+      efforts: this.#efforts,
       cpu: (compress) => this.#cpu.run(compress, { urgent: asked }),
       lane: (send) => (asked ? send() : this.#lanes.run(send)),
     });

@@ -6,26 +6,27 @@ import type { CompressionName } from "../barman/compression.ts";
 import { parseWalHeader, walHeaderBytes } from "../barman/wal-header.ts";
 import { compressWal } from "../codec/codecs.ts";
 import { compressedBound } from "../codec/compress-at-once.ts";
-import { chooseEffort, type Effort } from "../codec/effort.ts";
+import type { Effort } from "../codec/effort.ts";
 import type { BulkFiles, BulkSource } from "../ports/bulk-files.ts";
 import type { FileState } from "../ports/file-state.ts";
 import { type ObjectStore, ObjectStoreError, type PutOptions, type PutResult } from "../ports/object-store.ts";
-import { releasable, release, releasing } from "../runtime/chunk-memory.ts";
+import { releasing } from "../runtime/chunk-memory.ts";
 import type { ArchiveSettings } from "./archive-settings.ts";
 import type { BufferPool } from "./buffer-pool.ts";
 import type { ArchiveFailpoint } from "./failpoint.ts";
 import type { KnownNames } from "./known-names.ts";
 import { hashObject, readPieces } from "./object-hash.ts";
 import { isListedCopy } from "./stored-copy.ts";
+import type { WalEfforts } from "./wal-efforts.ts";
 import { WalError } from "./wal-error.ts";
 
 /** Larger files are read twice and sent in parts, so that memory stays bounded. */
 const inMemoryBytes = 32 * 1024 * 1024;
 const mebibyte = 1024 * 1024;
-/** Bytes of a file that become one gzip member: small enough for memory, large enough to lose no ratio. */
-const memberBytes = 2 * mebibyte;
-const sampleParts = 8;
-const samplePartBytes = 32 * 1024;
+/** Bytes of a file that become one gzip member: large enough to lose no ratio. */
+const memberBytes = mebibyte;
+/** What a streaming encoder is given at once. Larger pieces in flight, or larger members, trigger major collections (ADR 0017). */
+const streamedBytes = mebibyte / 2;
 
 /** Own metadata of WAL objects; Barman's tools pass over it. */
 export const walMetadata = { sha256: "cnpg-ts-sha256", systemId: "cnpg-ts-system-id" } as const;
@@ -37,6 +38,7 @@ export interface UploadDeps {
   signal: AbortSignal;
   buffers: BufferPool;
   names: KnownNames;
+  efforts: WalEfforts;
   /** Runs the compression when there are cores for it. */
   cpu<T>(compress: () => Promise<T>): Promise<T>;
   /** Runs the sending when its turn has come. */
@@ -134,7 +136,7 @@ class WalUpload {
     try {
       const result: PutResult = body
         ? await store.put(this.#key, [body], options)
-        : await store.putStream(this.#key, this.#compress(await this.#effort()), options);
+        : await store.putStream(this.#key, this.#compress(await this.#deps.efforts.choose(this.#source)), options);
       return { key: this.#key, checksum: result.checksum, created: true };
     } catch (error) {
       if (!(error instanceof ObjectStoreError) || error.kind !== "conflict") throw error;
@@ -184,7 +186,7 @@ class WalUpload {
 
   async #prepare(buffer: Buffer): Promise<{ body: Uint8Array; sha256: string }> {
     const hash = createHash("sha256");
-    const effort = await this.#effort();
+    const effort = await this.#deps.efforts.choose(this.#source);
     let filled = 0;
     for await (const chunk of releasing(this.#compress(effort, (piece) => hash.update(piece)))) {
       if (filled + chunk.length > buffer.length) throw new Error("the compressed file outgrew its bound");
@@ -200,24 +202,10 @@ class WalUpload {
     return hash.digest("hex");
   }
 
-  /** The asked level; otherwise what a sample from all over the file says. */
-  async #effort(): Promise<Effort> {
-    const { compression, level } = this.#settings;
-    const { size } = this.#source.state;
-    if (compression === undefined || level !== undefined || size < sampleParts * samplePartBytes) return { level };
-    const at = (part: number) => Math.floor((size / sampleParts) * part);
-    const parts = Array.from({ length: sampleParts }, (_, part) => this.#source.read(at(part), samplePartBytes));
-    const read = await Promise.all(parts);
-    const sample = releasable(Buffer.concat(read));
-    const effort = await chooseEffort(compression, sample);
-    for (const chunk of [...read, sample]) release(chunk);
-    return effort;
-  }
-
   #compress(effort: Effort, see?: (piece: Uint8Array) => void): AsyncIterable<Uint8Array> {
     const { compression, cores } = this.#settings;
     const { size } = this.#source.state;
-    const pieces = readPieces(this.#source, inPieces(compression) ? memberBytes : mebibyte);
+    const pieces = readPieces(this.#source, inPieces(compression) ? memberBytes : streamedBytes);
     return compressWal(see ? tap(pieces, see) : pieces, compression, { ...effort, parallel: cores, size });
   }
 

@@ -9,10 +9,12 @@ import { chooseStrategy } from "./deflate-strategy.ts";
 import type { Effort } from "./effort.ts";
 import { gunzipPieces } from "./gzip-pieces.ts";
 import { gzipStream } from "./gzip-stream.ts";
-import { releasingBehind, takeOutput } from "./zlib-memory.ts";
+import { CodecMemory } from "./zlib-memory.ts";
 
 /** Few, large outputs: each one is a turn of the event loop. */
 const outputBytes = 1 << 20;
+/** Two encoders run beside a live heap, and what they hold counts towards its limit. */
+const encoderBytes = 512 * 1024;
 /** What native decoders and files are given at once: each time is a turn through the thread pool, and sockets give a quarter. */
 const inputBytes = 256 * 1024;
 /** Add-ons and pipes deliver 64 KiB at a time, too little for one write to a file. */
@@ -54,7 +56,7 @@ export function compressWal(
     case "gzip":
       return gzipMembers(pieces, { ...options, level: level ?? constants.Z_DEFAULT_COMPRESSION });
     case "zstd":
-      return through(pieces, zstdEncoder(level, options.size));
+      return through(pieces, zstdEncoder(level, options.size), encoderBytes);
     default:
       return withCodec(compression, (codec) => codec.compress(pieces, level, options.parallel));
   }
@@ -135,7 +137,7 @@ async function gzipMember(piece: Uint8Array, level: number, strategy: number | u
 
 function zstdEncoder(level: number | undefined, size: number | undefined): Transform & Zlib {
   return createZstdCompress({
-    chunkSize: outputBytes,
+    chunkSize: encoderBytes,
     ...(size === undefined ? {} : { pledgedSrcSize: size }),
     params: {
       ...(level === undefined ? {} : { [constants.ZSTD_c_compressionLevel]: level }),
@@ -172,8 +174,13 @@ async function* guarded(
 }
 
 /** Pipes a source through a transform; an error of the source comes out as it is, one of the transform as corruption. */
-async function* through(source: AsyncIterable<Uint8Array>, transform: Transform & Zlib): AsyncGenerator<Uint8Array> {
-  const input = Readable.from(releasingBehind(source, transform), { objectMode: false, highWaterMark: outputBytes });
+async function* through(
+  source: AsyncIterable<Uint8Array>,
+  transform: Transform & Zlib,
+  highWaterMark: number = outputBytes,
+): AsyncGenerator<Uint8Array> {
+  const memory = new CodecMemory(transform);
+  const input = Readable.from(memory.input(source), { objectMode: false, highWaterMark });
   let sourceError: unknown;
   input.once("error", (error) => {
     sourceError = error;
@@ -181,7 +188,8 @@ async function* through(source: AsyncIterable<Uint8Array>, transform: Transform 
   });
   input.pipe(transform);
   try {
-    for await (const chunk of transform) yield takeOutput(chunk as Uint8Array);
+    for await (const chunk of transform) yield memory.output(chunk as Uint8Array);
+    memory.finish();
   } catch (error) {
     if (sourceError !== undefined) throw sourceError;
     throw decoderError(error);

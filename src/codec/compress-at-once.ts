@@ -25,6 +25,13 @@ export async function zstdAtOnce(bytes: Uint8Array, level: number): Promise<Buff
   return releasable(await promisify(zstdCompress)(bytes, { params: { [constants.ZSTD_c_compressionLevel]: level } }));
 }
 
+/** A cheap measure of how well bytes compress: their size in zstd's first level. */
+export async function probeSize(bytes: Uint8Array): Promise<number> {
+  const params = { [constants.ZSTD_c_compressionLevel]: 1 };
+  const options = { params, chunkSize: compressedBound(bytes.length), flush: constants.ZSTD_e_end };
+  return sizeOf(promisify(zstdCompress)(bytes, options).then(releasable));
+}
+
 /** Bytes of a compressed sample, of which nothing else is wanted. */
 export async function sizeOf(compressing: Promise<Uint8Array>): Promise<number> {
   const compressed = await compressing;

@@ -38,6 +38,11 @@ export async function chooseEffort(compression: CompressionName, sample: Uint8Ar
   return { level: level ?? reference };
 }
 
+/** Whether `chooseEffort` has a choice. */
+export function hasCheaperLevels(compression: CompressionName): boolean {
+  return compression in cheaperLevels;
+}
+
 function sizeSample(compression: CompressionName, sample: Uint8Array, effort: Effort): Promise<number> {
   const { level = constants.Z_DEFAULT_COMPRESSION, strategy = constants.Z_DEFAULT_STRATEGY } = effort;
   return sizeOf(compression === "gzip" ? gzipAtOnce(sample, { level, strategy }) : zstdAtOnce(sample, level));

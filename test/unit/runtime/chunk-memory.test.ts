@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { constants, gzipSync, zstdCompressSync } from "node:zlib";
+import { constants, gzipSync, zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { compressArchive, compressWal, decompress } from "../../../src/codec/codecs.ts";
 import { compressedBound, deflateAtOnce, gzipAtOnce } from "../../../src/codec/compress-at-once.ts";
@@ -68,6 +68,13 @@ test.each(["gzip", "zstd"] as const)(
     expect(chunks.some(isReleased)).toBe(true);
   },
 );
+
+test("zstd leaves no piece of a WAL file to the collector, not even the last", async () => {
+  const { chunks, stream } = releasableChunks(data, 524_288);
+  const packed = await readReleasing(compressWal(stream, "zstd", { size: data.length }));
+  expect(chunks.filter((chunk) => !isReleased(chunk))).toEqual([]);
+  expect(zstdDecompressSync(packed).equals(data)).toBe(true);
+});
 
 test.each(["gzip", "lz4", "snappy", "xz"] as const)(
   "%s leaves no piece of an archive to the collector",
