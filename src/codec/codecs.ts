@@ -78,6 +78,8 @@ export function compressArchive(
 export function decompress(
   source: AsyncIterable<Uint8Array>,
   compression: CompressionName | undefined,
+  /** What zlib is given at once of a gzip stream that only one thread can inflate. */
+  serialBytes: number = inputBytes,
 ): AsyncIterable<Uint8Array> {
   switch (compression) {
     case undefined:
@@ -85,7 +87,7 @@ export function decompress(
     case "gzip":
       return guarded(source, (bytes) =>
         gunzipPieces(bytes, gunzipParallel, (whole) =>
-          through(gatherParts(whole, inputBytes), createGunzip({ chunkSize: outputBytes })),
+          through(gatherParts(whole, serialBytes), createGunzip({ chunkSize: outputBytes })),
         ),
       );
     case "zstd":

@@ -25,6 +25,8 @@ import type { BaseRestoreDeps, BaseRestoreRequest, BaseRestoreResult } from "./t
 const downloadedAhead = 4;
 /** Chunks that wait to be written; those of a codec have a megabyte at most. */
 const decompressedAhead = 2;
+/** The inflater of Barman's gzip is the bottleneck, and idles for a turn of the event loop after each input. */
+const serialBytes = 1024 * 1024;
 
 /** Restores a base backup into empty folders. After a failure they are empty again; every failure is a `BaseError`. */
 export async function restoreBaseBackup(
@@ -150,7 +152,7 @@ class BaseRestore {
     try {
       // The store sends, the codec works and the files are written at the same time.
       const compressed = readAhead(progress.count(sum.measure(chunks)), downloadedAhead);
-      await extractor.extract(readAhead(decompress(compressed, archive.compression), decompressedAhead));
+      await extractor.extract(readAhead(decompress(compressed, archive.compression, serialBytes), decompressedAhead));
     } catch (error) {
       if (error instanceof BaseError) throw new BaseError(error.kind, `${shown}: ${error.message}`, error);
       throw BaseError.from(shown, error, this.#signal);
