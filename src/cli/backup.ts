@@ -1,4 +1,4 @@
-import { backupPhases } from "../api/backup-phases.ts";
+import { backupPhases, isBackupExecuting } from "../api/backup-phases.ts";
 import { clusterName, clusterNamespace } from "../api/cluster-facts.ts";
 import { barmanPluginName, cnpgApiVersion } from "../api/constants.ts";
 import type { Backup } from "../api/generated/backup.ts";
@@ -105,15 +105,30 @@ export async function runBackup(session: Session, terminal: Terminal, cluster: s
   return 0;
 }
 
-async function describeProgress({ api, namespace }: Session, { metadata, status = {} }: Backup): Promise<string> {
+async function describeProgress(session: Session, backup: Backup): Promise<string> {
+  const { api, namespace } = session;
+  const { metadata, status = {} } = backup;
   const { phase = backupPhases.pending, instanceID, error } = status;
   const text = instanceID?.podName ? `${phase} on ${instanceID.podName}` : phase;
   const isPending = phase === backupPhases.pending;
   if (error && !isPending) return `${text}: ${error}`;
-  // Only an event says what a pending backup waits for, and how far a running one is.
+  const ahead = isPending ? await findBackupInProgress(session, backup) : undefined;
+  if (ahead) return `${text}: waiting for Backup ${ahead.metadata.name} to finish`;
+  // Only an event says what else a pending backup waits for, and how far a running one is.
   const wanted = isPending ? "type=Warning" : `reason=${progressReasons.Backup}`;
   const fieldSelector = `involvedObject.uid=${metadata.uid},${wanted}`;
   const events = await orIfDenied(api.list(resources.events, { namespace, fieldSelector }), []);
   const news = events.at(-1)?.message;
   return news ? `${text}: ${news}` : text;
+}
+
+/** A cluster's backups run one at a time. */
+async function findBackupInProgress({ api, namespace }: Session, own: Backup): Promise<Backup | undefined> {
+  const backups = await orIfDenied(api.list(resources.backups, { namespace }), []);
+  return backups.find(
+    ({ metadata, spec, status }) =>
+      metadata.name !== own.metadata.name &&
+      spec.cluster.name === own.spec.cluster.name &&
+      isBackupExecuting(status?.phase),
+  );
 }

@@ -131,6 +131,21 @@ describe("backup", () => {
     expect(text.err).toBe("     0s  pending\n     1s  running on c-2\n");
   });
 
+  it.each([
+    ["c", "running", "pending: waiting for Backup first to finish"],
+    ["c", "completed", "pending"],
+    ["other", "running", "pending"],
+  ])("behind a Backup of %s that is %s, says %s", async (owner, phase, line) => {
+    const session = aSession(aHealthyCluster({ plugins }), () =>
+      setStatus(session.api, resources.backups, "c-20260102030405", { phase: "completed" }),
+    );
+    const metadata = { namespace: "ns", name: "first" };
+    session.api.seed(resources.backups, { metadata, spec: { cluster: { name: owner } }, status: { phase } });
+    const { terminal, text } = aTerminal();
+    await runBackup(session, terminal, "c", wait);
+    expect(text.err).toBe(`     0s  ${line}\n`);
+  });
+
   it("shows the latest progress of its own Backup", async () => {
     const name = "c-20260102030405";
     const steps = [{ phase: "running" }, {}, { phase: "completed" }];
