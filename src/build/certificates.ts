@@ -39,7 +39,7 @@ export type CertificateAction =
 
 /** A Warning event about a Secret of the user's. */
 export interface CertificateWarning {
-  reason: "SecretNotFound" | "InvalidCASecret" | "SecretIsExpiring";
+  reason: "SecretNotFound" | "InvalidCASecret" | "SecretIsExpiring" | "PoolerCertificateNotIssued";
   message: string;
 }
 
@@ -86,8 +86,14 @@ export function planCertificates(
   else if (provided?.clientCASecret && !provided.replicationTLSSecret) judge.signingKey(names.clientCa);
   if (provided?.replicationTLSSecret) judge.provided(provided.replicationTLSSecret);
   else judge.leaf(own.replication, names.clientCa, { commonName: roles.replication, usage: "client", dnsNames: [] });
-  if (options.pooler)
+  if (options.pooler) {
+    const known = plan.failures.length;
     judge.leaf(own.pooler, names.clientCa, { commonName: roles.pooler, usage: "client", dnsNames: [] });
+    // Only poolers need it, so it must not hold up the cluster's healing and rollouts.
+    for (const message of plan.failures.splice(known)) {
+      plan.warnings.push({ reason: "PoolerCertificateNotIssued", message });
+    }
+  }
   judge.noteExpirations([names.serverCa, names.serverTls, names.clientCa, names.replicationTls]);
   return plan;
 }

@@ -17,8 +17,10 @@ export function planClusterCertificates(pass: Pass): Problem[] {
   for (const action of plan.actions) {
     pass.actions.push({ kind: "issueCertificate", certificate: action, reason: action.reason });
   }
-  const expiring = plan.warnings.filter((it) => it.reason === "SecretIsExpiring");
-  for (const warning of isTimeToWarn(pass, plan) ? expiring : []) {
+  const advisory = plan.warnings.filter(
+    ({ reason }) => reason === "SecretIsExpiring" || reason === "PoolerCertificateNotIssued",
+  );
+  for (const warning of isTimeToWarn(pass, plan) ? advisory : []) {
     pass.actions.push({
       kind: "event",
       type: "Warning",
@@ -27,7 +29,7 @@ export function planClusterCertificates(pass: Pass): Problem[] {
       reason: warning.message,
     });
   }
-  const warnings = plan.warnings.filter((it) => !expiring.includes(it));
+  const warnings = plan.warnings.filter((it) => !advisory.includes(it));
   return plan.failures.map((message, index) => {
     const warning = warnings[index] ?? warnings[0];
     return warning

@@ -1,3 +1,5 @@
+import { secretNames } from "../../api/cluster-facts.ts";
+import type { Cluster } from "../../api/generated/cluster.ts";
 import type { Pooler } from "../../api/generated/pooler.ts";
 import {
   findPoolerConflict,
@@ -67,7 +69,9 @@ export function planPooler(pooler: Pooler, observed: ObservedPooler): PoolerPlan
   for (const [key, title] of secretTitles) {
     const name = names[key];
     // No event: every new cluster passes through this.
-    if (name && !observed.secretVersions.has(name)) return halt("inactive", `${title} "${name}" not found`);
+    if (name && !observed.secretVersions.has(name)) {
+      return halt("inactive", `${title} "${name}" not found${signingAdvice(cluster, name)}`);
+    }
   }
   const account = pooler.spec.serviceAccountName;
   if (account && !observed.serviceAccount) {
@@ -95,6 +99,13 @@ export function planPooler(pooler: Pooler, observed: ObservedPooler): PoolerPlan
       : { ...status, image, phase: "active" },
     ...(lacksCrd ? { requeueAfterMs: poolerRetryMs } : {}),
   };
+}
+
+/** A client CA of the user's, such as cert-manager's, often comes without its key. */
+function signingAdvice(cluster: Cluster, missing: string): string {
+  const authority = cluster.spec.certificates?.clientCASecret;
+  if (!authority || missing !== secretNames(cluster).pooler) return "";
+  return `. The operator can issue it only if Secret "${authority}" has ca.key; otherwise set spec.pgbouncer.serverTLSSecret`;
 }
 
 /** The outcome of a spec that admission, or the API server in one of the Pooler's objects, does not accept. */

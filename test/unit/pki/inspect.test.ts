@@ -275,12 +275,16 @@ describe("a cluster's certificates", () => {
     const own = { ...cluster, spec: { ...cluster.spec, certificates } };
     const planWith = (more: Record<string, string>, pooler: boolean) => {
       const observed = observeCertificates(new Map([["own", secret({ ...texts, ...more })]]), own, now);
-      const { actions, failures } = planCertificates(own, observed, now, defaultBuildContext, { pooler });
-      return { signs: actions.some((it) => it.secret === "db-pooler"), failures };
+      const { actions, failures, warnings } = planCertificates(own, observed, now, defaultBuildContext, { pooler });
+      return { signs: actions.some((it) => it.secret === "db-pooler"), failures, warnings };
     };
-    expect(planWith({}, false)).toEqual({ signs: false, failures: [] });
-    expect(planWith({}, true)).toEqual({ signs: false, failures: [expect.stringContaining("own has no ca.key")] });
-    expect(planWith({ "ca.key": authority.privateKey }, true)).toEqual({ signs: true, failures: [] });
+    expect(planWith({}, false)).toEqual({ signs: false, failures: [], warnings: [] });
+    expect(planWith({}, true)).toEqual({
+      signs: false,
+      failures: [],
+      warnings: [{ reason: "PoolerCertificateNotIssued", message: expect.stringContaining("own has no ca.key") }],
+    });
+    expect(planWith({ "ca.key": authority.privateKey }, true)).toEqual({ signs: true, failures: [], warnings: [] });
   });
 
   test("name what is missing to issue one", async () => {

@@ -43,6 +43,11 @@ describe("what keeps a Pooler from running", () => {
     [aPooler({ parameters: { listen_port: "1" } }), {}, "failed InvalidPooler spec.pgbouncer.parameters"],
     [aPooler({}, { serviceAccountName: "sa" }), {}, 'inactive ServiceAccountNotFound ServiceAccount "sa" not found'],
     [aPooler(), { secretVersions: new Map() }, 'inactive - AuthUserSecret "c-pooler" not found'],
+    [
+      aPooler(),
+      { cluster: aCluster({ certificates: { clientCASecret: "ca" } }), secretVersions: new Map() },
+      'only if Secret "ca" has ca.key',
+    ],
     [aPooler({ serverTLSSecret: gone }), {}, 'inactive - ServerTLSSecret "gone" not found'],
     [aPooler({ clientTLSSecret: gone }), {}, 'inactive - ClientTLSSecret "gone" not found'],
     [aPooler({ clientCASecret: gone }), {}, 'inactive - ClientCASecret "gone" not found'],

@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import type { ObservedCertificate } from "../../../../src/build/certificates.ts";
+import { aPooler } from "../../pooler/fixtures.ts";
 import { aHealthyCluster, now, plan } from "./fixtures.ts";
 
 const secret = "mine";
@@ -23,4 +24,17 @@ it.each<[string, number, boolean, string[]]>([
   ["is told again once an hour", 1, true, ["Checking expiring date of secret mine"]],
 ])("the end of an authority of the user's %s", (_, minute, isKnown, expected) => {
   expect(warnings(minute, isKnown)).toEqual(expected);
+});
+
+it("a Pooler whose certificate cannot be signed does not hold up the cluster", () => {
+  const { cluster, observed } = aHealthyCluster({
+    certificates: { clientCASecret: secret, replicationTLSSecret: secret },
+  });
+  const keyless = { ...ending, notAfter: now.getTime() + 90 * 86_400_000, hasKey: false };
+  const certificates = new Map([...observed.certificates, [secret, keyless], ["c-pooler", { kind: "absent" }]]);
+  const { actions, status } = plan(cluster, { ...observed, certificates, poolers: [aPooler()] });
+  expect(status.phase).toBe("Cluster in healthy state");
+  expect(actions.filter((it) => it.kind === "event")).toMatchObject([
+    { event: "PoolerCertificateNotIssued", message: expect.stringContaining("mine has no ca.key") },
+  ]);
 });
