@@ -137,7 +137,8 @@ describe("the cnpg-ts command and the alerts, on a cluster of two", () => {
     };
     const isComplete = async () => (await missing(dashboardSeries)).length === 0;
     await waitFor("the dashboard's series", 30_000, isComplete, async () => `${await missing(dashboardSeries)}`);
-    expect(await missing(used)).toEqual([]);
+    // The operator exports the series of drills, and restore-drill.test.ts looks for them there.
+    expect(await missing(used.filter((name) => !name.startsWith("cnpg_ts_restore_drill_")))).toEqual([]);
   });
 
   test("status and Prometheus report a failing archive", async () => {

@@ -173,6 +173,7 @@ test.concurrent("through the plugin: passes, and fails on a check, a missing seg
   await site.cleanedUp("strict");
   const series = `{drill_namespace="${site.namespace}",drill="strict",cnpg_cluster="db"}`;
   expect(await operatorMetrics()).toContain(`cnpg_ts_restore_drill_last_run_failed${series} 1`);
+  expect(await operatorMetrics()).toContain(`cnpg_ts_restore_drill_deadline_timestamp_seconds${series} `);
   expect(await site.run("get", "events", "--field-selector=reason=DrillFailed")).toContain("CheckFailed");
   expect(await site.run("get", "restoredrill", "strict")).toMatch(/strict .* db +Scheduled +Failed +CheckFailed/);
 
