@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 
 /** Ticks of the kernel's accounting in a second, on every machine that Linux runs on. */
-const ticksPerSecond = 100;
+export const ticksPerSecond = 100;
 /** Places of `cutime` and `cstime`, counted behind the name. */
 const [userField, systemField] = [13, 14];
 

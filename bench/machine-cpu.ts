@@ -1,7 +1,5 @@
 import { readFileSync } from "node:fs";
-
-/** Ticks of the kernel's accounting in a second, on every machine that Linux runs on. */
-const ticksPerSecond = 100;
+import { ticksPerSecond } from "./children-cpu.ts";
 
 /** Seconds that all cores together have been busy. It counts short-lived and detached processes too. */
 export function machineCpuSeconds(): number {

@@ -7,6 +7,7 @@ import { labels } from "../api/labels.ts";
 import { progressReasons } from "../api/progress-events.ts";
 import { resources } from "../kube/resources.ts";
 import { findObstacle } from "../plan/backup/prerequisites.ts";
+import { findPredecessor } from "../plan/backup/queue.ts";
 import { getCluster, orIfDenied, pollUntil, type Session } from "./cluster/session.ts";
 import { formatDuration, type Terminal } from "./terminal.ts";
 
@@ -105,30 +106,20 @@ export async function runBackup(session: Session, terminal: Terminal, cluster: s
   return 0;
 }
 
-async function describeProgress(session: Session, backup: Backup): Promise<string> {
-  const { api, namespace } = session;
+async function describeProgress({ api, namespace }: Session, backup: Backup): Promise<string> {
   const { metadata, status = {} } = backup;
   const { phase = backupPhases.pending, instanceID, error } = status;
   const text = instanceID?.podName ? `${phase} on ${instanceID.podName}` : phase;
   const isPending = phase === backupPhases.pending;
   if (error && !isPending) return `${text}: ${error}`;
-  const ahead = isPending ? await findBackupInProgress(session, backup) : undefined;
-  if (ahead) return `${text}: waiting for Backup ${ahead.metadata.name} to finish`;
+  const others = isPending ? await orIfDenied(api.list(resources.backups, { namespace }), []) : [];
+  const ahead = findPredecessor(backup, others);
+  if (ahead && isBackupExecuting(ahead.status?.phase))
+    return `${text}: waiting for Backup ${ahead.metadata.name} to finish`;
   // Only an event says what else a pending backup waits for, and how far a running one is.
   const wanted = isPending ? "type=Warning" : `reason=${progressReasons.Backup}`;
   const fieldSelector = `involvedObject.uid=${metadata.uid},${wanted}`;
   const events = await orIfDenied(api.list(resources.events, { namespace, fieldSelector }), []);
   const news = events.at(-1)?.message;
   return news ? `${text}: ${news}` : text;
-}
-
-/** A cluster's backups run one at a time. */
-async function findBackupInProgress({ api, namespace }: Session, own: Backup): Promise<Backup | undefined> {
-  const backups = await orIfDenied(api.list(resources.backups, { namespace }), []);
-  return backups.find(
-    ({ metadata, spec, status }) =>
-      metadata.name !== own.metadata.name &&
-      spec.cluster.name === own.spec.cluster.name &&
-      isBackupExecuting(status?.phase),
-  );
 }
